@@ -1,7 +1,7 @@
 openapi: '3.1.1'
 info:
   title: LockService
-  description: "Coordination over HTTP for programs in any language, kept in Apache ZooKeeper.\n\nDurations are integers in milliseconds, times RFC 3339 in UTC. Unknown members of a body are refused, and null is as good as left out. Every error is an RFC 9457 problem with a stable `code`; one answered with 4xx or 503 did not happen, only 504 leaves it open. `X-Request-Id` is echoed and `traceparent` honoured."
+  description: "Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.\n\n**Try it.** In Swagger UI, open each operation and press **Execute**. The example requests work as they are.\n\n1. **Locks: acquire** grants the lock `report` for ten minutes, and returns a `leaseId` and a `fencingToken`. A second acquire gets `409`.\n2. **Locks: renew** restarts the lease's TTL, and **release** frees the lock.\n3. **Counters: increment** adds to a counter and returns the new value.\n4. **Queues: enqueue** adds a message, **dequeue** leases it to you, and **ack** deletes it.\n\n`YOUR_LEASE_ID` in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received.\n\n**Conventions.** Durations are integers in milliseconds, and timestamps are RFC 3339 in UTC. Unknown fields in a request body are rejected, and `null` means the same as an omitted field. Every error is an RFC 9457 problem with a stable `code`. After a 4xx or 503, the request was not applied. After a 504 the outcome is unknown: retry with the same `Idempotency-Key`. `X-Request-Id` is echoed, and `traceparent` is propagated."
   contact:
     name: The LockService authors
   license:
@@ -11,111 +11,44 @@ info:
 servers:
   - url: /
 paths:
-  /v1/locks:
-    get:
-      tags:
-        - Locks
-      summary: List held locks
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix` and are held. `next` is what to give as `after` for the next page, null on the last one. A lock held throughout the request is listed; one that comes or goes meanwhile may be missing.'
-      operationId: listLocks
-      parameters:
-        - name: prefix
-          in: query
-          description: What names must begin with.
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
-            type: string
-        - name: limit
-          in: query
-          description: The most items of the answer.
-          schema:
-            maximum: 1000
-            minimum: 1
-            type: integer
-            format: int32
-            default: 100
-        - name: after
-          in: query
-          description: 'The name after which to begin: `next` of the page before.'
-          schema:
-            maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
-            type: string
-        - name: delimiter
-          in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
-          schema:
-            enum:
-              - /
-            type: string
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: A page of held locks.
-                $ref: '#/components/schemas/LockListReply'
-              example:
-                items:
-                  - name: report
-                    held: true
-                    mode: exclusive
-                    holders:
-                      - owner: billing-7
-                        mode: exclusive
-                        fencingToken: 4294967338
-                        acquiredAt: '2026-01-31T09:15:00.000Z'
-                        remainingMs: 21500
-                        metadata:
-                          job: '42'
-                    queueLength: 1
-                next: report
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
   '/v1/locks/{name}/acquire':
     post:
       tags:
         - Locks
       summary: Acquire a lock
-      description: 'Grants a lease on the lock, at once if it is free, or in its turn within `waitMs`: the highest `priority` first, and first come, first served within each. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. Hand `fencingToken` to whatever the lock protects, so that it can refuse a holder that overslept. Disconnecting ends the wait.'
+      description: 'Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served by `priority`, then in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease.'
       operationId: acquireLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: What an acquisition asks for. Every member may be left out.
+              description: A request to acquire a lock. All fields are optional.
               $ref: '#/components/schemas/AcquireRequest'
             example:
-              ttlMs: 30000
+              ttlMs: 600000
               waitMs: 0
               mode: exclusive
               owner: billing-7
@@ -126,17 +59,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on a lock, granted or renewed.'
+                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
@@ -144,10 +73,10 @@ paths:
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -176,52 +105,54 @@ paths:
     post:
       tags:
         - Locks
-      summary: Renew a lease
-      description: 'The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.'
+      summary: Renew a lock
+      description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. If the lease has a `maxHoldMs`, renewals do not extend it beyond that time. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to renew.
+              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on a lock, granted or renewed.'
+                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
@@ -229,10 +160,10 @@ paths:
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -257,38 +188,512 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  '/v1/locks/{name}/convert':
+  '/v1/locks/{name}/release':
     post:
       tags:
         - Locks
-      summary: 'Share a lock that you hold, or have it alone'
-      description: 'From exclusive to shared it is done at once, and nobody has the lock in between; who waits right behind to share it gets it, too. From shared to exclusive you wait for the other holders, before all others who wait. If the time is over, or another holder wants the same, you go on sharing the lock. The lease stays the same and is renewed, counted from the sending of this request, plus `waitedMs`. `fencingToken` is a new one. A lock that has this mode already keeps its token.'
-      operationId: convertLock
+      summary: Release a lock
+      description: 'Ends the lease. The next waiter gets the lock immediately, or once the lease''s `minHoldMs` has elapsed. Fails with `lease-lost` if the lease has already ended.'
+      operationId: releaseLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which mode a lock that you hold is to have.
+              description: A request to release a lock.
+              $ref: '#/components/schemas/ReleaseLockRequest'
+            example:
+              leaseId: YOUR_LEASE_ID
+        required: true
+      responses:
+        '204':
+          description: No Content
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '409':
+          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+        '410':
+          $ref: '#/components/responses/lease-lost'
+        '413':
+          $ref: '#/components/responses/too-large'
+        '415':
+          $ref: '#/components/responses/unsupported-media-type'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/counters/{name}/increment':
+    post:
+      tags:
+        - Counters
+      summary: Increment a counter
+      description: 'Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged.'
+      operationId: incrementCounter
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: invoices
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              description: A request to increment a counter. All fields are optional.
+              $ref: '#/components/schemas/IncrementRequest'
+            example:
+              by: 1
+              min: 0
+              max: 1000000
+              initial: 0
+      responses:
+        '200':
+          description: OK
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+          content:
+            application/json:
+              schema:
+                description: The result of an increment.
+                $ref: '#/components/schemas/IncrementReply'
+              example:
+                name: invoices
+                value: 43
+                previous: 42
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '409':
+          $ref: '#/components/responses/counter-out-of-range-or-idempotency-in-progress-or-wrong-kind'
+        '413':
+          $ref: '#/components/responses/too-large'
+        '415':
+          $ref: '#/components/responses/unsupported-media-type'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/queues/{name}/enqueue':
+    post:
+      tags:
+        - Queues
+      summary: Enqueue messages
+      description: 'Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`.'
+      operationId: enqueueMessages
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: mails
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              description: 'A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field).'
+              $ref: '#/components/schemas/EnqueueRequest'
+            example:
+              body:
+                invoice: 1017
+              priority: 5
+        required: true
+      responses:
+        '201':
+          description: Created
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+          content:
+            application/json:
+              schema:
+                description: The ids of the enqueued messages.
+                $ref: '#/components/schemas/EnqueueReply'
+              example:
+                messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '409':
+          $ref: '#/components/responses/queue-full-or-idempotency-in-progress-or-wrong-kind'
+        '413':
+          $ref: '#/components/responses/too-large'
+        '415':
+          $ref: '#/components/responses/unsupported-media-type'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/queues/{name}/dequeue':
+    post:
+      tags:
+        - Queues
+      summary: Dequeue messages
+      description: 'Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered again. The response has fewer than `max` messages if their bodies exceed 4 MiB.'
+      operationId: dequeueMessages
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: mails
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              description: A request to receive messages from a queue. All fields are optional.
+              $ref: '#/components/schemas/DequeueRequest'
+            example:
+              max: 1
+              waitMs: 0
+              leaseMs: 600000
+              owner: mailer-2
+      responses:
+        '200':
+          description: OK
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+          content:
+            application/json:
+              schema:
+                description: The messages leased by a dequeue request.
+                $ref: '#/components/schemas/DequeueReply'
+              example:
+                messages:
+                  - messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
+                    leaseId: c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-7e3a91c4-5-42
+                    body:
+                      invoice: 1017
+                    priority: 5
+                    deliveryCount: 1
+                    enqueuedAt: '2026-01-31T09:15:00.000Z'
+                    leaseMs: 600000
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '409':
+          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+        '413':
+          $ref: '#/components/responses/too-large'
+        '415':
+          $ref: '#/components/responses/unsupported-media-type'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/queues/{name}/ack':
+    post:
+      tags:
+        - Queues
+      summary: Acknowledge messages
+      description: 'Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field.'
+      operationId: ackMessages
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: mails
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              description: A request to acknowledge messages that were processed successfully.
+              $ref: '#/components/schemas/AckRequest'
+            example:
+              leaseIds:
+                - YOUR_LEASE_ID
+        required: true
+      responses:
+        '200':
+          description: OK
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+          content:
+            application/json:
+              schema:
+                description: The result of acknowledging messages.
+                $ref: '#/components/schemas/AckReply'
+              example:
+                acked: 1
+                lost: [ ]
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '409':
+          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+        '410':
+          $ref: '#/components/responses/lease-lost'
+        '413':
+          $ref: '#/components/responses/too-large'
+        '415':
+          $ref: '#/components/responses/unsupported-media-type'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  /v1/locks:
+    get:
+      tags:
+        - Locks
+      summary: List locks
+      description: 'Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.'
+      operationId: listLocks
+      parameters:
+        - name: prefix
+          in: query
+          description: List only names that start with this prefix.
+          schema:
+            maxLength: 200
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
+            type: string
+        - name: limit
+          in: query
+          description: The maximum number of items to return.
+          schema:
+            maximum: 1000
+            minimum: 1
+            type: integer
+            format: int32
+            default: 100
+        - name: after
+          in: query
+          description: 'The pagination cursor: the `next` value of the previous page.'
+          schema:
+            maxLength: 200
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
+            type: string
+        - name: delimiter
+          in: query
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
+          schema:
+            enum:
+              - /
+            type: string
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                description: 'A page of locks that are held, or in their lock delay or minimum hold.'
+                $ref: '#/components/schemas/LockListReply'
+              example:
+                items:
+                  - name: report
+                    held: true
+                    mode: exclusive
+                    holders:
+                      - owner: billing-7
+                        mode: exclusive
+                        fencingToken: 4294967338
+                        acquiredAt: '2026-01-31T09:15:00.000Z'
+                        remainingMs: 21500
+                        metadata:
+                          job: '42'
+                    queueLength: 1
+                next: report
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+  '/v1/locks/{name}/convert':
+    post:
+      tags:
+        - Locks
+      summary: Upgrade or downgrade a lock
+      description: 'Changes the mode of a lock that you hold, without releasing it. A downgrade to `shared` is immediate and also admits the shared waiters at the front of the queue. An upgrade to `exclusive` waits up to `waitMs` for the other holders, ahead of all other waiters. If it times out, or another holder is already upgrading, you keep your shared lock. On success the lease keeps its id, is renewed (count `waitedMs` + `ttlMs` from when you sent this request) and gets a new `fencingToken`. If the lock already has the requested mode, the token does not change.'
+      operationId: convertLock
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: report
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+      requestBody:
+        content:
+          application/json:
+            schema:
+              description: A request to upgrade or downgrade a lock that you hold.
               $ref: '#/components/schemas/ConvertRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
               mode: shared
         required: true
       responses:
@@ -296,17 +701,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on a lock, granted or renewed.'
+                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: report
@@ -314,10 +715,10 @@ paths:
                 fencingToken: 4294967338
                 mode: shared
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -342,98 +743,29 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  '/v1/locks/{name}/release':
-    post:
-      tags:
-        - Locks
-      summary: Release a lock
-      description: 'Ends the lease; the next waiter gets the lock at once, or when `minHoldMs` is over.'
-      operationId: releaseLock
-      parameters:
-        - name: name
-          in: path
-          description: The name. Slashes in it are written `%2F`.
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
-            type: string
-          example: report
-        - name: Idempotency-Key
-          in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: Which lease on a lock to end.
-              $ref: '#/components/schemas/ReleaseLockRequest'
-            example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-        required: true
-      responses:
-        '204':
-          description: No Content
-          headers:
-            Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
-              schema:
-                type: string
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
   '/v1/locks/{name}/verify':
     post:
       tags:
         - Locks
-      summary: Verify a holder
-      description: 'Linearizable: whether the token, or the lease, is that of a holder of this lock now. For resources that cannot remember the highest token themselves; what was valid a moment ago need not be any more. Holders that share a lock and were granted it in one transaction have the same token, which is valid for as long as one of them holds the lock: to tell them apart, verify the lease.'
+      summary: Verify a lock's holder
+      description: 'Checks whether a fencing token or lease id belongs to a current holder of the lock. Use it for resources that cannot track the highest token themselves. The read is linearizable, but the lease can end right after the check. Shared holders that were granted the lock together have the same token, which is valid while any of them holds the lock; verify the lease id to tell them apart.'
       operationId: verifyLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
       requestBody:
         content:
           application/json:
             schema:
-              description: 'Whose hold on the lock to verify: by the one or the other member, but not both.'
+              description: A request to check whether a lease still holds a lock. Send exactly one of `fencingToken` and `leaseId`.
               $ref: '#/components/schemas/VerifyRequest'
             example:
               fencingToken: 4294967338
@@ -444,7 +776,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Whether a hold is valid.
+                description: The result of a verify request.
                 $ref: '#/components/schemas/VerifyReply'
               example:
                 valid: true
@@ -470,18 +802,18 @@ paths:
     get:
       tags:
         - Locks
-      summary: See who holds a lock and who waits
-      description: 'Linearizable. A lock that nobody holds is answered as well, with `held: false`: locks need no creation.'
+      summary: Get a lock's holders and waiters
+      description: 'The read is linearizable. Locks do not need to be created, so an unknown name returns `held: false` rather than 404.'
       operationId: getLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
       responses:
@@ -490,7 +822,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Who holds a lock and who waits for it. A lock that nobody ever used looks like one that is free.
+                description: The holders and waiters of a lock. A lock that was never used is reported as free.
                 $ref: '#/components/schemas/LockReply'
               example:
                 name: report
@@ -528,22 +860,22 @@ paths:
       tags:
         - Locks
       summary: Force-release a lock
-      description: 'Ends the leases of all present holders at once, whoever they are, and opens a lock that is closed; they learn it as `lease-lost`. Waiters stay, and the next one gets the lock, after the lease''s own `lockDelayMs` if it has one. Also answered with 204 if nobody held it. Who did it, and why, is logged.'
+      description: 'Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease''s `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.'
       operationId: forceReleaseLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -551,20 +883,22 @@ paths:
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -589,28 +923,28 @@ paths:
     get:
       tags:
         - Locks
-      summary: Follow a lock
-      description: 'Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync` with the state of the lock, and so is whichever comes where some may be missing. The stream does not end before its reader disconnects. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. For information: an event comes a moment after what it tells.'
+      summary: Watch a lock
+      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.'
       operationId: listenToLock
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: report
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -634,8 +968,8 @@ paths:
     get:
       tags:
         - Locks
-      summary: See who waits for whom
-      description: 'Over all locks that you may read, and all instances. Owners who wait for each other are in `deadlocks`; they go on when one of them gives up, or its lease ends. Owners are told apart by their names.'
+      summary: Get the wait-for graph and deadlocks
+      description: 'Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles. A deadlock lasts until one of its owners stops waiting, releases a lock or loses its lease. Owners are identified by the `owner` field, so give each process a unique one.'
       operationId: getWaits
       responses:
         '200':
@@ -643,7 +977,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Who waits for whom.
+                description: 'The wait-for graph of the locks, and the deadlocks in it.'
                 $ref: '#/components/schemas/WaitsReply'
               example:
                 items:
@@ -679,50 +1013,51 @@ paths:
     post:
       tags:
         - Leases
-      summary: Renew many leases at once
-      description: 'The heartbeat of a process: up to 1,000 leases of any kinds in one request, and few transactions. Each now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Those that have ended are returned as `lost`, and the answer is 200 all the same. They are renewed in parts: 503 if none was, 504 if some may have been; just send the request again.'
+      summary: Renew several leases
+      description: 'Renews up to 1,000 leases of any kind except message leases, so that a process needs only one heartbeat. Each TTL restarts from when you sent this request; send `ttlMs` to change it. Leases that have ended are listed in `lost`, and the status is still 200. The request is not atomic: 503 means that no lease was renewed, and 504 that some may have been. It is safe to retry.'
       operationId: renewLeases
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which leases to renew.
+              description: A request to renew several leases.
               $ref: '#/components/schemas/RenewLeasesRequest'
             example:
               leaseIds:
-                - tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler
-                - tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report
-              ttlMs: 30000
+                - YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What became of leases that were to be renewed.
+                description: The result of renewing several leases.
                 $ref: '#/components/schemas/RenewLeasesReply'
               example:
                 renewed:
                   - leaseId: tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler
-                    ttlMs: 30000
-                    expiresAt: '2026-01-31T09:15:30.000Z'
+                    ttlMs: 600000
+                    expiresAt: '2026-01-31T09:25:00.000Z'
                 lost:
                   - tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report
         '400':
@@ -751,43 +1086,44 @@ paths:
     post:
       tags:
         - Leases
-      summary: Release many leases at once
-      description: 'Up to 1,000 leases of any kinds. Those that had ended before are returned as `lost`. They are released in parts: 503 if none was, 504 if some may have been. Sending the request again is safe; `lost` then has what the first one released.'
+      summary: Release several leases
+      description: 'Releases up to 1,000 leases of any kind except message leases. Leases that had already ended are listed in `lost`. The request is not atomic: 503 means that no lease was released, and 504 that some may have been. It is safe to retry; leases that the first attempt released are then listed in `lost`.'
       operationId: releaseLeases
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which leases to end.
+              description: A request to release several leases.
               $ref: '#/components/schemas/ReleaseLeasesRequest'
             example:
               leaseIds:
-                - tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler
-                - tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report
+                - YOUR_LEASE_ID
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What became of leases that were to be released.
+                description: The result of releasing several leases.
                 $ref: '#/components/schemas/ReleaseLeasesReply'
               example:
                 released: 1
@@ -815,27 +1151,27 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  /v1/leases/broken:
+  /v1/leases/revoked:
     get:
       tags:
         - Leases
-      summary: Follow the leases that are force-released
-      description: 'Server-sent events: `broken`, with the fencing token of the lease, whoever has it. One stream is enough for all that a program holds: when one of its own tokens comes, it renews that lease, and is told whether it is lost. The first event is `resync`, and so is whichever comes where some may be missing: renew all.'
-      operationId: listenToBrokenLeases
+      summary: Watch for revoked leases
+      description: 'Streams a `revoked` server-sent event with the fencing token of each lease that is force-released, for all clients. One stream covers all the leases of a process: if an event has one of your tokens, renew that lease to check whether you lost it. A `resync` event is sent first, and again whenever events may have been missed; renew all your leases when you receive it.'
+      operationId: listenToRevokedLeases
       parameters:
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
                 type: string
-              example: "event: broken\nid: 5f0c1a7e90b2-19\ndata: {\"fencingToken\":4294967338}\n\n"
+              example: "event: revoked\nid: 5f0c1a7e90b2-19\ndata: {\"fencingToken\":4294967338}\n\n"
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -852,27 +1188,27 @@ paths:
     get:
       tags:
         - Leases
-      summary: Look up a lease
-      description: 'Linearizable. What is left of the lease is about right; to be sure of it, renew. The lease id is a secret: a proxy that logs paths logs it. Leases on messages of queues are not known here: to `extend` one tells whether it lasts.'
+      summary: Get a lease
+      description: 'The read is linearizable, but `remainingMs` is approximate; renew the lease to be sure how long it lasts. The lease id is a secret, and a proxy that logs paths will log it. Leases on queue messages cannot be looked up here; use `extend` to check them.'
       operationId: getLease
       parameters:
         - name: leaseId
           in: path
-          description: The secret from the answer to acquire.
+          description: The lease id that was returned when the lease was granted.
           required: true
           schema:
             maxLength: 512
             minLength: 1
             pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          example: tNRVu0LiKB2FjTlGmqxuYA
+          example: YOUR_LEASE_ID
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A lease that lasts.
+                description: The state of an active lease.
                 $ref: '#/components/schemas/LeaseStateReply'
               example:
                 kind: lock
@@ -882,7 +1218,7 @@ paths:
                 mode: exclusive
                 fencingToken: 4294967338
                 remainingMs: 21500
-                ttlMs: 30000
+                ttlMs: 600000
                 acquiredAt: '2026-01-31T09:15:00.000Z'
                 metadata:
                   job: '42'
@@ -906,23 +1242,23 @@ paths:
     get:
       tags:
         - Leases
-      summary: Follow a lease to its end
-      description: 'Server-sent events for the holder: `expiring-soon`, again after every renewal, and then `released`, `expired` or `broken`, which ends the stream; it does not end before the lease does. A holder that hears nothing must still count its lease itself.'
+      summary: Watch a lease
+      description: 'Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.'
       operationId: listenToLease
       parameters:
         - name: leaseId
           in: path
-          description: The secret from the answer to acquire.
+          description: The lease id that was returned when the lease was granted.
           required: true
           schema:
             maxLength: 512
             minLength: 1
             pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          example: tNRVu0LiKB2FjTlGmqxuYA
+          example: YOUR_LEASE_ID
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -948,21 +1284,27 @@ paths:
     post:
       tags:
         - Locks
-      summary: Acquire several locks at once
-      description: 'Grants one lease on all of the locks, or on none: at once if all are free, or in arrival order of each within `waitMs`. Callers that name the same locks in different orders never wait for each other. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before, with one request for all. Everything else is as for a single lock, which these are: others see them with `GET /v1/locks/{name}`, and wait for them there. Disconnecting ends the wait.'
+      summary: Acquire several locks atomically
+      description: 'Grants one lease on all of the locks, or on none. If any lock is held, the request joins every lock''s queue and waits for up to `waitMs`; disconnecting cancels the wait. Multi-lock requests cannot deadlock with each other, in whatever order they list the locks. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, and one renewal covers all the locks. They are ordinary locks, which other clients can read and wait for at `/v1/locks/{name}`.'
       operationId: acquireLocks
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'What an acquisition of several locks asks for: all of them or none.'
+              description: 'A request to acquire several locks atomically: either all are granted or none.'
               $ref: '#/components/schemas/MultiAcquireRequest'
             example:
               locks:
@@ -970,7 +1312,7 @@ paths:
                   mode: shared
                 - name: accounts:17
                   mode: exclusive
-              ttlMs: 30000
+              ttlMs: 600000
               waitMs: 0
               owner: billing-7
               metadata:
@@ -981,17 +1323,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'One lease on several locks, granted or renewed.'
+                description: A granted or renewed lease on several locks.
                 $ref: '#/components/schemas/MultiLeaseReply'
               example:
                 locks:
@@ -1004,10 +1342,10 @@ paths:
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
                 fencingToken: 4294967338
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1036,42 +1374,44 @@ paths:
     post:
       tags:
         - Locks
-      summary: Renew a lease on several locks
-      description: 'The lease on all of them now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.'
+      summary: Renew a multi-lock
+      description: 'Restarts the TTL of the lease on all of its locks, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.'
       operationId: renewLocks
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to renew.
+              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'One lease on several locks, granted or renewed.'
+                description: A granted or renewed lease on several locks.
                 $ref: '#/components/schemas/MultiLeaseReply'
               example:
                 locks:
@@ -1084,10 +1424,10 @@ paths:
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
                 fencingToken: 4294967338
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1116,35 +1456,37 @@ paths:
     post:
       tags:
         - Locks
-      summary: Release several locks
-      description: Ends the lease on all of its locks at one moment; the next waiters get them at once.
+      summary: Release a multi-lock
+      description: Releases all of the lease's locks atomically. The next waiters get them immediately.
       operationId: releaseLocks
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to end.
+              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA.accounts:17
+              leaseId: YOUR_LEASE_ID
         required: true
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -1175,37 +1517,43 @@ paths:
     post:
       tags:
         - Elections
-      summary: Stand as a candidate
-      description: 'Grants leadership, at once if nobody leads, or in arrival order within `waitMs`. It is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. Hand `term` to everybody who takes your commands, so that they can refuse those of older leaders. A candidate that is told `not-elected` never led. Disconnecting ends the candidacy.'
+      summary: Campaign for leadership
+      description: 'Makes the candidate the leader. If there already is a leader, the request waits for up to `waitMs` and then fails with `not-elected`, in which case the candidate never led. Candidates are elected by `priority`, then in arrival order; disconnecting withdraws the candidate. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `term` with your commands, so that their recipients can reject commands from an earlier leader.'
       operationId: campaign
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'Who stands in an election, and how.'
+              description: A request to become the leader of an election.
               $ref: '#/components/schemas/CampaignRequest'
             example:
               candidate: node-3
               value:
                 address: 10.0.0.3:7000
-              ttlMs: 30000
+              ttlMs: 600000
               waitMs: 0
         required: true
       responses:
@@ -1213,17 +1561,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A leader's lease.
+                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -1233,10 +1577,10 @@ paths:
                 term: 4294967338
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1266,51 +1610,53 @@ paths:
       tags:
         - Elections
       summary: Renew leadership
-      description: 'The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.'
+      description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewLeadership
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to renew.
+              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A leader's lease.
+                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -1320,10 +1666,10 @@ paths:
                 term: 4294967338
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1353,33 +1699,39 @@ paths:
       tags:
         - Elections
       summary: Change the leader's value
-      description: 'Only while it leads. Does not renew the lease: go on counting it from where you did.'
+      description: Publishes a new value without a new election. Only the current leader can do this. The request does not renew the lease.
       operationId: proclaim
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: A leader's new value.
+              description: A request to change the value that the leader publishes.
               $ref: '#/components/schemas/ProclaimRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
               value:
                 address: 10.0.0.3:7001
         required: true
@@ -1388,17 +1740,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A leader's lease.
+                description: The lease of an election's leader.
                 $ref: '#/components/schemas/LeadershipReply'
               example:
                 name: scheduler
@@ -1408,10 +1756,10 @@ paths:
                 term: 4294967338
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1441,33 +1789,39 @@ paths:
       tags:
         - Elections
       summary: Resign leadership
-      description: 'The first in the queue leads next, or the candidate named as `successor`, if it stands. If several have that name, one of your own principal comes first.'
+      description: 'Ends the leader''s lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is. If several candidates have the successor''s name, one that belongs to your principal is preferred.'
       operationId: resign
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'Which lead to give back, and to whom.'
+              description: A request to give up leadership.
               $ref: '#/components/schemas/ResignRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
               successor: node-5
         required: true
       responses:
@@ -1475,11 +1829,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -1511,22 +1861,22 @@ paths:
       tags:
         - Elections
       summary: Depose the leader
-      description: 'Ends the present leader''s lease at once, whoever it is; it learns that as `lease-lost`. The next candidate leads. Also answered with 204 if nobody led. Who did it, and why, is logged.'
+      description: Revokes the current leader's lease and elects the next candidate. The deposed leader gets `lease-lost` on its next request. Returns 204 even if there was no leader. The caller and the reason are logged.
       operationId: deposeLeader
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -1534,20 +1884,22 @@ paths:
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -1571,23 +1923,23 @@ paths:
     get:
       tags:
         - Elections
-      summary: See who leads and who stands
-      description: 'Linearizable. With `waitMs` it is answered once there is a leader whose term is above `after`, or when the time is over. An election that nobody stands in is answered as well, with `leader: null`: elections need no creation.'
+      summary: 'Get the leader, or wait for one'
+      description: 'Returns the leader and the waiting candidates. The read is linearizable. With `waitMs`, the request waits until there is a leader whose term is greater than `after`, and returns the current state if it times out. Elections do not need to be created, so an unknown name returns `leader: null` rather than 404.'
       operationId: getElection
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: after
           in: query
-          description: Wait for a leader of a later term than this.
+          description: Wait for a leader whose term is greater than this one.
           schema:
             minimum: 0
             type: integer
@@ -1608,7 +1960,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Who leads and who stands. An election that nobody ever stood in looks like one without a leader.
+                description: The leader and the waiting candidates of an election. An election that was never used is reported as having no leader.
                 $ref: '#/components/schemas/ElectionReply'
               example:
                 name: scheduler
@@ -1640,19 +1992,19 @@ paths:
       tags:
         - Elections
       summary: List elections that have a leader
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Returns up to `limit` elections whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listElections
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -1661,14 +2013,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -1710,28 +2062,28 @@ paths:
     get:
       tags:
         - Elections
-      summary: Follow an election
-      description: 'Server-sent events, as they happen: `elected`, `proclaimed`, `resigned`, `lost`. The first event is `resync` with the state of the election, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.'
+      summary: Watch an election
+      description: 'Streams the server-sent events `elected`, `proclaimed`, `resigned` and `lost` until you disconnect. A `resync` event with the election''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToElection
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: scheduler
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -1755,41 +2107,47 @@ paths:
     put:
       tags:
         - Semaphores
-      summary: Set how many permits there are
-      description: 'Or, with `members`, which: then it is a pool. Takes effect at once. Who holds permits keeps them; if there are fewer now, none is granted until enough came back, and who waits for more than there are is told `limit-mismatch`. A member taken out of a pool is not granted again. Stays until it is removed.'
+      summary: Create or configure a semaphore
+      description: 'Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The semaphore exists until you delete it.'
       operationId: setSemaphore
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -1799,7 +2157,7 @@ paths:
         content:
           application/json:
             schema:
-              description: 'How many permits a semaphore has, or, of a pool, which: one of the two.'
+              description: The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources.
               $ref: '#/components/schemas/SetSemaphoreRequest'
             example:
               limit: 5
@@ -1809,21 +2167,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'How many permits a semaphore has, who holds them and who waits.'
+                description: 'The limit, holders and waiters of a semaphore.'
                 $ref: '#/components/schemas/SemaphoreReply'
               example:
                 name: licences
@@ -1870,23 +2224,23 @@ paths:
     get:
       tags:
         - Semaphores
-      summary: See who holds permits and who waits
-      description: 'Linearizable. The ETag is that of the settings, so that `If-None-Match` tells whether these have changed; one that nobody has set has none.'
+      summary: Get a semaphore's holders and waiters
+      description: 'The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.'
       operationId: getSemaphore
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: If-None-Match
           in: header
-          description: The entity tags of what you have already.
+          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
           schema:
             type: string
       responses:
@@ -1894,13 +2248,13 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'How many permits a semaphore has, who holds them and who waits.'
+                description: 'The limit, holders and waiters of a semaphore.'
                 $ref: '#/components/schemas/SemaphoreReply'
               example:
                 name: licences
@@ -1920,6 +2274,8 @@ paths:
                     permits: 4
                     waitingMs: 1200
                 queueLength: 1
+        '304':
+          description: Not Modified
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -1939,47 +2295,53 @@ paths:
     delete:
       tags:
         - Semaphores
-      summary: Remove a semaphore
-      description: 'Refused as `in-use` while somebody holds permits or waits. With `force=true` all leases on its permits end instead, who waits is told that there is no such semaphore any more, and who did it is logged. One that nobody has set is gone by itself when nobody uses it.'
+      summary: Delete a semaphore
+      description: 'Fails with `in-use` if the semaphore has holders or waiters. With `force=true`, all leases are revoked instead, waiters get 404, and the caller is logged. A semaphore that was created implicitly by acquire is deleted automatically once it is unused.'
       operationId: removeSemaphore
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: force
           in: query
-          description: Also while somebody has it.
+          description: Delete even if there are active leases.
           schema:
             type: boolean
             default: false
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -1990,11 +2352,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -2024,35 +2382,41 @@ paths:
       tags:
         - Semaphores
       summary: Acquire permits
-      description: 'Grants a lease on `permits` of them, all or none, at once if they are free, or in arrival order within `waitMs`: a large request is not overtaken by small ones. Of a pool the answer says which `members` are yours. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. With `limit` the semaphore need not have been set before. Disconnecting ends the wait.'
+      description: 'Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served by `priority`, then in arrival order, so small requests do not overtake a large one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.'
       operationId: acquirePermits
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: What an acquisition of permits asks for. Every member may be left out.
+              description: A request to acquire permits from a semaphore. All fields are optional.
               $ref: '#/components/schemas/AcquirePermitsRequest'
             example:
               permits: 2
               limit: 5
-              ttlMs: 30000
+              ttlMs: 600000
               waitMs: 0
               owner: billing-7
               metadata:
@@ -2062,17 +2426,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on permits, granted or renewed.'
+                description: A granted or renewed lease on permits of a semaphore.
                 $ref: '#/components/schemas/PermitLeaseReply'
               example:
                 name: licences
@@ -2080,10 +2440,10 @@ paths:
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2114,52 +2474,54 @@ paths:
     post:
       tags:
         - Semaphores
-      summary: Renew a lease on permits
-      description: 'The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.'
+      summary: Renew permits
+      description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewPermits
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to renew.
+              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on permits, granted or renewed.'
+                description: A granted or renewed lease on permits of a semaphore.
                 $ref: '#/components/schemas/PermitLeaseReply'
               example:
                 name: licences
@@ -2167,10 +2529,10 @@ paths:
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
                 owner: billing-7
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2199,45 +2561,47 @@ paths:
     post:
       tags:
         - Semaphores
-      summary: Give permits back
-      description: Ends the lease; those who wait get the permits at once.
+      summary: Release permits
+      description: Ends the lease. Waiters get the permits immediately.
       operationId: releasePermits
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to end.
+              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
         required: true
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -2269,19 +2633,19 @@ paths:
       tags:
         - Semaphores
       summary: List semaphores
-      description: 'Those that somebody has set, and those in use. Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Lists the semaphores that were created with `PUT` or are in use. Returns up to `limit` semaphores whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listSemaphores
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -2290,14 +2654,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -2346,28 +2710,28 @@ paths:
     get:
       tags:
         - Semaphores
-      summary: Follow a semaphore
-      description: 'Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync` with the state of the semaphore, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. New settings and callers who give up waiting are no events. The stream does not end.'
+      summary: Watch a semaphore
+      description: 'Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for changed settings or for waiters that give up.'
       operationId: listenToSemaphore
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: licences
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -2392,54 +2756,56 @@ paths:
       tags:
         - Groups
       summary: Join a group
-      description: 'You are a member until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew the lease before. A process that restarts joins again under the same name, and takes the place of its former self: that one''s lease ends at once, and nobody sees it leave. A name that another principal has is `name-taken`, unless you have `admin` on the group.'
+      description: 'Grants a membership lease, which is valid for `waitedMs` + `ttlMs`, counted from when you sent the request; renew it before then. A restarted process should join under the same name. Its old lease then ends immediately, and watchers do not see the member leave. If the name belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.'
       operationId: joinGroup
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Who joins a group.
+              description: A request to join a group.
               $ref: '#/components/schemas/JoinRequest'
             example:
               member: worker-3
               data:
                 address: 10.0.0.3:7000
               weight: 1
-              ttlMs: 30000
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A member's lease.
+                description: The lease of a group member.
                 $ref: '#/components/schemas/MemberLeaseReply'
               example:
                 name: workers
@@ -2447,10 +2813,10 @@ paths:
                 generation: 8589934677
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2479,35 +2845,41 @@ paths:
     post:
       tags:
         - Groups
-      summary: Stay in a group
-      description: 'The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. With `data` everybody sees that from now on. Any instance can do it.'
+      summary: Renew a membership
+      description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to change the TTL, and `data` to replace the member''s published data. Any instance can renew any lease.'
       operationId: renewMember
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which member's lease to renew.
+              description: A request to renew a member's lease.
               $ref: '#/components/schemas/RenewMemberRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
               data:
                 address: 10.0.0.3:7001
         required: true
@@ -2516,17 +2888,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A member's lease.
+                description: The lease of a group member.
                 $ref: '#/components/schemas/MemberLeaseReply'
               example:
                 name: workers
@@ -2534,10 +2902,10 @@ paths:
                 generation: 8589934677
                 leaseId: tNRVu0LiKB2FjTlGmqxuYA
                 fencingToken: 4294967338
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -2567,44 +2935,46 @@ paths:
       tags:
         - Groups
       summary: Leave a group
-      description: What the member worked on goes to the others.
+      description: Ends the member's lease. Its partitions are reassigned to the other members.
       operationId: leaveGroup
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to end.
+              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
         required: true
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -2635,34 +3005,40 @@ paths:
     post:
       tags:
         - Groups
-      summary: Get your share of the work
-      description: 'All members that call this share the partitions by their weights. Each partition is one member''s at a time, like an exclusive lock. Work on those in `assigned` as long as your lease lasts, and show their tokens to whatever you write to. Stop working on those in `revoked`, and then send them back as `released` of your next call: only then somebody else gets them. Call again within `syncAfterMs`, one call at a time; with `after` and `waitMs` the answer is held back until the assignment has changed. This does not renew the lease.'
+      summary: Get a member's partition assignment
+      description: 'The partitions are divided among the members that call this endpoint, in proportion to their weights. A partition has at most one owner at a time. Work on the `assigned` partitions while your lease is valid, and send their fencing tokens with your writes. Stop working on the `revoked` partitions and list them in `released` in your next request; only then are they reassigned. Call again within `syncAfterMs`, with one request in flight at a time. With `after` and `waitMs`, the request waits for the assignment to change. It does not renew the lease.'
       operationId: getAssignment
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'A member asks what to work on, and sends back what it has given up.'
+              description: A member's request for its current partition assignment. The request also returns revoked partitions to the group.
               $ref: '#/components/schemas/AssignmentRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
               partitions: 64
               released:
                 - partition: 7
@@ -2675,17 +3051,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'What a member is to work on. Each partition is one member''s at a time, like an exclusive lock.'
+                description: 'The partitions assigned to a group member. A partition has at most one owner at a time, like an exclusive lock.'
                 $ref: '#/components/schemas/AssignmentReply'
               example:
                 generation: 8589934689
@@ -2726,37 +3098,44 @@ paths:
       tags:
         - Groups
       summary: Remove a member
-      description: 'Ends the member''s lease at once, whoever it is; it learns that as `lease-lost`, and its work goes to the others. It can join again.'
+      description: 'Revokes a member''s lease and reassigns its partitions. The member gets `lease-lost` on its next request, and can join again.'
       operationId: removeMember
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: member
           in: query
-          description: The member. Required.
+          description: The member to remove.
+          required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: worker-3
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -2767,11 +3146,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -2797,23 +3172,23 @@ paths:
     get:
       tags:
         - Groups
-      summary: See who is in a group
-      description: 'Linearizable. With `waitMs` it is answered once there are as many `members` as asked for, and once something has changed since the generation `after`. The generation never falls; of a group in which nobody has been for a while it may rise although nothing has changed. When the time is over it is answered with what is so, but if there are too few members with a problem.'
+      summary: 'Get a group''s members, or wait for a change'
+      description: 'The read is linearizable. With `waitMs`, the request waits until the group has at least `members` members and has changed since the generation `after`. On timeout it returns the current state, or fails with `too-few-members` if `members` was not reached. The generation never decreases, but for a group that has been empty for a while it can increase without a change.'
       operationId: getGroup
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: members
           in: query
-          description: Answer once there are so many members.
+          description: Wait until the group has at least this many members.
           schema:
             maximum: 1000
             minimum: 1
@@ -2821,14 +3196,14 @@ paths:
             format: int64
         - name: after
           in: query
-          description: Answer once something has changed since this generation.
+          description: Wait until the group has changed since this generation.
           schema:
             minimum: 0
             type: integer
             format: int64
         - name: waitMs
           in: query
-          description: 'How long to wait for that, in milliseconds.'
+          description: 'How long to wait for `members` and `after`, in milliseconds.'
           schema:
             maximum: 600000
             minimum: 0
@@ -2841,7 +3216,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Who is there. A group that nobody ever joined looks like one that everybody has left.
+                description: The members of a group. A group that was never used is reported as empty.
                 $ref: '#/components/schemas/GroupReply'
               example:
                 name: workers
@@ -2872,19 +3247,19 @@ paths:
       tags:
         - Groups
       summary: List groups that have members
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`, each with its first 100 members. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Returns up to `limit` groups whose names start with `prefix`, sorted by name, each with its first 100 members. To get the next page, pass `next` as `after`.'
       operationId: listGroups
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -2893,14 +3268,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -2941,28 +3316,28 @@ paths:
     get:
       tags:
         - Groups
-      summary: Follow a group
-      description: 'Server-sent events, as they happen: `joined`, `updated`, `left`, `expired`. A member that restarts is `updated`. The first event is `resync` with the state of the group, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.'
+      summary: Watch a group
+      description: 'Streams the server-sent events `joined`, `updated`, `left` and `expired` until you disconnect. A member that rejoins after a restart is reported as `updated`. A `resync` event with the group''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToGroup
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: workers
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -2987,19 +3362,19 @@ paths:
       tags:
         - Counters
       summary: List counters
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one. Reflects every change acknowledged before; a page of counters is read in one request.'
+      description: 'Returns up to `limit` counters whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request.'
       operationId: listCounters
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -3008,14 +3383,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -3047,117 +3422,39 @@ paths:
           $ref: '#/components/responses/internal-error'
         '503':
           $ref: '#/components/responses/store-unavailable-or-draining'
-  '/v1/counters/{name}/increment':
-    post:
-      tags:
-        - Counters
-      summary: Add to a counter
-      description: 'Creates the counter if it does not exist. `by: n` reserves the block `previous + 1` to `value` for the caller. A result out of `min` and `max`, or of 64 bits, is refused and changes nothing.'
-      operationId: incrementCounter
-      parameters:
-        - name: name
-          in: path
-          description: The name. Slashes in it are written `%2F`.
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
-            type: string
-          example: invoices
-        - name: Idempotency-Key
-          in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: What to add to a counter. Every member may be left out.
-              $ref: '#/components/schemas/IncrementRequest'
-            example:
-              by: 1
-              min: 0
-              max: 1000000
-              initial: 0
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: What an increment did.
-                $ref: '#/components/schemas/IncrementReply'
-              example:
-                name: invoices
-                value: 43
-                previous: 42
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/counter-out-of-range-or-idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
   '/v1/counters/{name}':
     get:
       tags:
         - Counters
-      summary: 'Read a counter, or wait for a value'
-      description: 'Linearizable. The ETag is strong and changes with every change of the counter. With `atLeast` or `atMost` it is answered once the counter is so; a value that it had for a moment only may be missed. With decrements that is a count-down latch. With `If-None-Match` it is 304 if the counter has not changed, and with `waitMs`, too, only when the time is over.'
+      summary: 'Get a counter, or wait for a value'
+      description: 'The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304.'
       operationId: getCounter
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: invoices
         - name: atLeast
           in: query
-          description: Answer once the counter is at least this.
+          description: Wait until the value is at least this number.
           schema:
             type: integer
             format: int64
         - name: atMost
           in: query
-          description: Answer once the counter is at most this.
+          description: Wait until the value is at most this number.
           schema:
             type: integer
             format: int64
         - name: waitMs
           in: query
-          description: 'How long to wait for that, in milliseconds. A counter that does not exist is waited for, too.'
+          description: 'How long to wait, in milliseconds. If the counter does not exist, the request also waits for it to be created.'
           schema:
             maximum: 600000
             minimum: 0
@@ -3166,7 +3463,7 @@ paths:
             default: 0
         - name: If-None-Match
           in: header
-          description: The entity tags of what you have already.
+          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
           schema:
             type: string
       responses:
@@ -3174,19 +3471,21 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A counter.
+                description: The state of a counter.
                 $ref: '#/components/schemas/CounterReply'
               example:
                 name: invoices
                 value: 43
                 version: 4294967402
                 modifiedAt: '2026-01-31T09:15:00.000Z'
+        '304':
+          description: Not Modified
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -3207,40 +3506,46 @@ paths:
       tags:
         - Counters
       summary: Set a counter
-      description: 'Creates the counter if it does not exist. With `If-Match` only if it exists and has one of the entity tags, or any (`*`); with `If-None-Match: *` only if it does not exist.'
+      description: 'Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter''s `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.'
       operationId: setCounter
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: invoices
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -3250,7 +3555,7 @@ paths:
         content:
           application/json:
             schema:
-              description: What to set a counter to.
+              description: A request to set a counter's value.
               $ref: '#/components/schemas/SetCounterRequest'
             example:
               value: 42
@@ -3260,21 +3565,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A counter.
+                description: The state of a counter.
                 $ref: '#/components/schemas/CounterReply'
               example:
                 name: invoices
@@ -3308,41 +3609,47 @@ paths:
     delete:
       tags:
         - Counters
-      summary: Remove a counter
-      description: With `If-Match` only if it has one of the entity tags. The next increment creates it again; its version goes on rising.
+      summary: Delete a counter
+      description: 'Send `If-Match` to delete the counter only if it has not changed. The next increment creates the counter again, with a higher version than before.'
       operationId: removeCounter
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: invoices
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -3353,11 +3660,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -3386,31 +3689,37 @@ paths:
     post:
       tags:
         - Barriers
-      summary: Wait for the other participants
-      description: 'Answered for all at once when the last of `parties` participants comes; the next generation begins by itself. A generation lets all of its participants through or none. A participant that comes twice in one generation counts once, and is there as long as one of its requests waits. Disconnecting withdraws it. While another principal is there under your name, you are told `name-taken`. Whoever may have lost the answer repeats the request with the same `Idempotency-Key`; without it they wait for the next generation.'
+      summary: Arrive at a barrier and wait
+      description: 'Waits until `parties` participants have arrived, and then returns to all of them together. The barrier then resets for its next generation. A generation releases all of its participants or none. A participant that arrives twice is counted once and stays while any of its requests is waiting; disconnecting withdraws it. If another principal is waiting under the same name, the request fails with `name-taken`. If a response is lost, retry with the same `Idempotency-Key`; without the key, the retry waits for the next generation.'
       operationId: arrive
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: start
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'Who has come to a barrier, and for how many others it waits.'
+              description: A request to arrive at a barrier and wait for the other participants.
               $ref: '#/components/schemas/ArriveRequest'
             example:
               participant: w-1
@@ -3424,17 +3733,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: Participants who go on together; each of them is told the same.
+                description: 'One generation of a barrier: the participants that were released together. Each of them receives the same response.'
                 $ref: '#/components/schemas/GenerationReply'
               example:
                 name: start
@@ -3470,18 +3775,18 @@ paths:
     get:
       tags:
         - Barriers
-      summary: See who is at a barrier
-      description: 'Linearizable. A barrier where nobody is is answered as well: barriers need no creation.'
+      summary: Get a barrier's participants
+      description: 'The read is linearizable. Barriers do not need to be created, so an unknown name returns an empty list rather than 404.'
       operationId: getBarrier
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: start
       responses:
@@ -3490,7 +3795,7 @@ paths:
           content:
             application/json:
               schema:
-                description: Who is at a barrier. One that nobody ever came to looks like one where nobody is.
+                description: The state of a barrier. A barrier that was never used is reported as having no participants.
                 $ref: '#/components/schemas/BarrierReply'
               example:
                 name: start
@@ -3517,29 +3822,35 @@ paths:
     delete:
       tags:
         - Barriers
-      summary: Send all away who wait at a barrier
-      description: 'They are told `barrier-incomplete`, and the next generation begins. Also answered with 204 if nobody waited.'
+      summary: Break a barrier
+      description: 'All waiting participants fail with `barrier-incomplete`, and the barrier resets for its next generation. Returns 204 even if no participant was waiting.'
       operationId: breakBarrier
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: start
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -3550,11 +3861,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -3579,20 +3886,20 @@ paths:
     get:
       tags:
         - Barriers
-      summary: List barriers at which somebody waits
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      summary: List barriers that have participants
+      description: 'Returns up to `limit` barriers whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listBarriers
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -3601,14 +3908,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -3619,7 +3926,7 @@ paths:
           content:
             application/json:
               schema:
-                description: A page of barriers at which somebody waits.
+                description: A page of barriers that have waiting participants.
                 $ref: '#/components/schemas/BarrierListReply'
               example:
                 items:
@@ -3644,29 +3951,35 @@ paths:
     post:
       tags:
         - Barriers
-      summary: Let all go on who wait at a barrier
-      description: 'They go on as if the others had come: `parties` of their answer is how many they are. The next generation begins. Also answered with 204 if nobody waited.'
+      summary: Force a barrier open
+      description: Releases the waiting participants as if all had arrived; `parties` in their response is the number actually released. The barrier then resets for its next generation. Returns 204 even if no participant was waiting.
       operationId: openBarrier
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: start
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -3677,11 +3990,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -3706,28 +4015,28 @@ paths:
     get:
       tags:
         - Barriers
-      summary: Follow a barrier
-      description: 'Server-sent events, as they happen: `arrived`, `left`, `opened`, `broken`. The first event is `resync` with the state of the barrier, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.'
+      summary: Watch a barrier
+      description: 'Streams the server-sent events `arrived`, `left`, `opened` and `broken` until you disconnect. A `resync` event with the barrier''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToBarrier
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: start
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
@@ -3752,34 +4061,34 @@ paths:
       tags:
         - Configuration
       summary: Set a configuration key
-      description: 'The body is kept as it is, up to 32 MiB: `curl -T app.json`. With `If-Match` only if the key has one of the entity tags, or any (`*`); with `If-None-Match: *` only if it does not exist. Answered with 201 if it did not. Without a content type a body counts as `application/json` if it is, and else as `application/octet-stream`. With `leaseId` the key goes with that lease; each change says anew whether it does.'
+      description: 'Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key''s `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.'
       operationId: putConfig
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: app.shop
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: comment
           in: query
-          description: 'Why, for the history.'
+          description: A comment for the key's version history.
           schema:
             maxLength: 200
             minLength: 1
@@ -3787,7 +4096,7 @@ paths:
             type: string
         - name: leaseId
           in: query
-          description: 'A lease of your own: the key goes in the moment in which that ends. At most 100 keys a lease.'
+          description: 'Binds the key to a lease that you hold, so that the key is deleted when the lease ends. A lease can have up to 100 keys.'
           schema:
             maxLength: 512
             minLength: 1
@@ -3795,10 +4104,16 @@ paths:
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
@@ -3815,21 +4130,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A version of a configuration key.
+                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -3843,21 +4154,17 @@ paths:
           description: Created
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A version of a configuration key.
+                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -3896,23 +4203,23 @@ paths:
     get:
       tags:
         - Configuration
-      summary: 'Get a configuration key, or wait for a change of it'
-      description: 'Linearizable; the body as it was put. With `If-None-Match` it is 304 if nothing has changed, and with `waitMs`, too, only when the time is over: a long poll that misses no change. A removal is one, and answers 404 at once. A key that you have never seen and that does not exist is waited for. An earlier version has an entity tag of its own, on which the key cannot be changed.'
+      summary: 'Get a configuration key, or wait for a change'
+      description: 'Returns the value exactly as it was stored. The read is linearizable. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304, so you can long-poll without missing an update. If the key is deleted, such a request returns 404 immediately. Without `If-None-Match`, `waitMs` waits for a missing key to be created. A response for a specific `version` has its own `ETag`, which cannot be used for conditional writes.'
       operationId: getConfig
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: app.shop
         - name: version
           in: query
-          description: An earlier version; the history tells which are kept.
+          description: The version to read instead of the latest. The key's history lists the available versions.
           schema:
             minimum: 1
             type: integer
@@ -3928,7 +4235,7 @@ paths:
             default: 0
         - name: If-None-Match
           in: header
-          description: The entity tags of what you have already.
+          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
           schema:
             type: string
       responses:
@@ -3936,20 +4243,22 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The state, as a strong entity tag.'
+              description: The strong entity tag of the value.
               schema:
                 type: string
             X-Config-Version:
-              description: Counts from 1 for the key's life.
+              description: 'The version number, starting at 1 when the key is created.'
               schema:
                 type: string
           content:
             application/octet-stream:
               schema:
                 type: string
-                description: 'A request whose body may be anything, and is kept as it is.'
+                description: 'Binds a request whose body is stored verbatim, whatever its content type.'
                 format: binary
               example: '{ "colour": "red" }'
+        '304':
+          description: Not Modified
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -3971,41 +4280,47 @@ paths:
     delete:
       tags:
         - Configuration
-      summary: Remove a configuration key
-      description: With its history. With `If-Match` only if it has one of the entity tags.
+      summary: Delete a configuration key
+      description: Deletes the key and its history. Send `If-Match` to delete the key only if it has not changed.
       operationId: removeConfig
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: app.shop
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -4016,11 +4331,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -4050,17 +4361,17 @@ paths:
       tags:
         - Configuration
       summary: List the versions of a configuration key
-      description: 'The last 20 at least, newest first. `GET` with `?version=` has their bodies.'
+      description: 'Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.'
       operationId: getConfigHistory
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: app.shop
       responses:
@@ -4069,7 +4380,7 @@ paths:
           content:
             application/json:
               schema:
-                description: The versions of a configuration key that are kept.
+                description: The retained versions of a configuration key.
                 $ref: '#/components/schemas/ConfigHistoryReply'
               example:
                 items:
@@ -4100,41 +4411,47 @@ paths:
     post:
       tags:
         - Configuration
-      summary: Make an earlier version the newest one
-      description: 'Its body is put again, as a version of its own. With `If-Match` only if the key has one of the entity tags.'
+      summary: Roll back a configuration key
+      description: Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
       operationId: rollBackConfig
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: app.shop
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -4144,7 +4461,7 @@ paths:
         content:
           application/json:
             schema:
-              description: Which version of a configuration key is to be the newest one.
+              description: A request to restore an earlier version of a configuration key.
               $ref: '#/components/schemas/RollbackRequest'
             example:
               version: 1
@@ -4154,21 +4471,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A version of a configuration key.
+                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: app.shop
@@ -4208,20 +4521,20 @@ paths:
     get:
       tags:
         - Configuration
-      summary: 'List configuration keys, or follow them'
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`, all as they were at one moment; with `values=true` each with its body, if that has up to 512 KiB, and the page ends early at 4 MiB. `next` is what to give as `after` for the next page, null on the last one. With `Accept: text/event-stream` the answer is a stream of server-sent events: `set`, `removed`, and `resync` with all keys, which comes first and wherever some may be missing. These have no bodies.'
+      summary: List or watch configuration keys
+      description: 'Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.'
       operationId: listConfig
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -4230,21 +4543,21 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
             type: string
         - name: values
           in: query
-          description: 'Whether to list the bodies, too.'
+          description: Whether to include the values.
           schema:
             type: boolean
             default: false
@@ -4254,7 +4567,7 @@ paths:
           content:
             application/json:
               schema:
-                description: 'A page of configuration keys, all as they were at one moment.'
+                description: 'A page of configuration keys, read as one consistent snapshot.'
                 $ref: '#/components/schemas/ConfigListReply'
               example:
                 items:
@@ -4285,34 +4598,40 @@ paths:
     post:
       tags:
         - Once
-      summary: 'Get a value, or the task to compute it'
-      description: 'Answers with the value if there is one that is still good. If not, exactly one caller becomes the loader, and all others get the value as soon as it publishes one. A loader whose lease ends, or who gives it back, is followed by the next who waits.'
+      summary: 'Get a value, or a lease to compute it'
+      description: 'Returns the cached value if it has not expired. Otherwise exactly one client becomes the loader, and the others wait up to `waitMs` for it to publish the value. If the loader''s lease expires or is released, the next waiter becomes the loader.'
       operationId: getOnce
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: prices
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: How to get a value that one computes for all. Every member may be left out.
+              description: A request for a value that one client computes while the others wait (single flight). All fields are optional.
               $ref: '#/components/schemas/LoadRequest'
             example:
-              ttlMs: 30000
+              ttlMs: 600000
               waitMs: 10000
               owner: shop-2
       responses:
@@ -4320,17 +4639,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'The value, or the task to compute it. Members that the role has not are left out.'
+                description: 'Either the cached value or a lease to compute it, depending on `role`. Fields that do not apply to the role are omitted.'
                 $ref: '#/components/schemas/OnceReply'
               example:
                 key: prices
@@ -4366,33 +4681,39 @@ paths:
       tags:
         - Once
       summary: Publish a value
-      description: 'Everybody who waits gets it, and the loader''s lease is over. A loader whose lease has ended is refused, and nothing changes.'
+      description: 'Stores the value, returns it to all waiters and releases the loader''s lease. If the lease has already ended, the request fails with `lease-lost` and nothing is stored.'
       operationId: publishOnce
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: prices
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: The value that a loader has computed.
+              description: A loader's request to publish the value that it computed.
               $ref: '#/components/schemas/PublishRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
               value:
                 apple: 0.4
               ttlMs: 60000
@@ -4402,11 +4723,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -4436,23 +4753,23 @@ paths:
     delete:
       tags:
         - Once
-      summary: Make a value stale
-      description: 'Who asks next computes it anew. A loader under way has lost its lease: it may have read what is old now.'
+      summary: Invalidate a value
+      description: 'Deletes the cached value, so that the next client computes it again. A current loader loses its lease, because it may have read outdated data.'
       operationId: removeOnce
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: prices
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -4460,20 +4777,22 @@ paths:
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -4499,51 +4818,53 @@ paths:
       tags:
         - Once
       summary: Renew the loader's lease
-      description: 'The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request.'
+      description: 'Restarts the lease''s TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.'
       operationId: renewOnce
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: prices
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to renew.
+              description: A request to renew a lease.
               $ref: '#/components/schemas/RenewRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
-              ttlMs: 30000
+              leaseId: YOUR_LEASE_ID
+              ttlMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'A lease on a lock, granted or renewed.'
+                description: A granted or renewed lease on a lock.
                 $ref: '#/components/schemas/LeaseReply'
               example:
                 name: prices
@@ -4551,10 +4872,10 @@ paths:
                 fencingToken: 4294967338
                 mode: exclusive
                 owner: shop-2
-                ttlMs: 30000
+                ttlMs: 600000
                 waitedMs: 0
                 acquiredAt: '2026-01-31T09:15:00.000Z'
-                expiresAt: '2026-01-31T09:15:30.000Z'
+                expiresAt: '2026-01-31T09:25:00.000Z'
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -4583,45 +4904,47 @@ paths:
     post:
       tags:
         - Once
-      summary: Give up computing a value
-      description: The next who waits becomes the loader.
+      summary: Release the loader's lease
+      description: Gives up without publishing a value. The next waiter becomes the loader.
       operationId: releaseOnce
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: prices
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which lease to end.
+              description: A request to release a lease.
               $ref: '#/components/schemas/ReleaseRequest'
             example:
-              leaseId: tNRVu0LiKB2FjTlGmqxuYA
+              leaseId: YOUR_LEASE_ID
         required: true
       responses:
         '204':
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -4652,31 +4975,37 @@ paths:
     post:
       tags:
         - Rate limits
-      summary: Take from a rate limit
-      description: 'No window of `windowMs` has more than `limit`, wherever it begins, over all instances. With `period` the windows are the days or months of `timeZone`. With `burst` the limit refills steadily, `limit` each `windowMs`, up to `burst`: any window then has at most `limit` + `burst`. The figures of each request count, so a raised limit helps at once; what was taken stays when they change. Nothing has to be set up. `cost: 0` only looks. Disconnecting while waiting gives back what was taken, unless the request has a key, or others wait behind it.'
+      summary: Take tokens from a rate limit
+      description: 'Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key or other clients are waiting behind it.'
       operationId: takeRateLimit
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mail
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'What to take from a rate limit, and how much that lets through. The figures of each request count; what was taken stays when they change.'
+              description: A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken.
               $ref: '#/components/schemas/TakeRateLimitRequest'
             example:
               cost: 1
@@ -4689,25 +5018,21 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
             RateLimit:
-              description: 'By limit what is left (`r`), and in how many seconds it is full again (`t`).'
+              description: 'For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`).'
               schema:
                 type: string
             RateLimit-Policy:
-              description: 'By limit how much may be taken (`q`) in how many seconds (`w`, left out for periods of the calendar).'
+              description: 'For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods).'
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What was taken from a rate limit.
+                description: The result of a successful take from a rate limit.
                 $ref: '#/components/schemas/TakeRateLimitReply'
               example:
                 name: mail
@@ -4741,21 +5066,27 @@ paths:
     post:
       tags:
         - Rate limits
-      summary: Take from several rate limits
-      description: 'From all of them, or from none. The problem of a refusal names the first one that has not enough.'
+      summary: Take tokens from several rate limits
+      description: Takes from all limits or from none. A 429 names the first limit that has too few tokens.
       operationId: takeRateLimits
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'What to take from several rate limits: from all of them, or from none.'
+              description: 'A request to take tokens from several rate limits atomically: from all of them or from none.'
               $ref: '#/components/schemas/TakeRateLimitsRequest'
             example:
               limits:
@@ -4772,25 +5103,21 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
             RateLimit:
-              description: 'By limit what is left (`r`), and in how many seconds it is full again (`t`).'
+              description: 'For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`).'
               schema:
                 type: string
             RateLimit-Policy:
-              description: 'By limit how much may be taken (`q`) in how many seconds (`w`, left out for periods of the calendar).'
+              description: 'For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods).'
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What was taken from several rate limits.
+                description: The result of a successful take from several rate limits.
                 $ref: '#/components/schemas/TakeRateLimitsReply'
               example:
                 limits:
@@ -4830,31 +5157,37 @@ paths:
     post:
       tags:
         - Rate limits
-      summary: Give back to a rate limit
-      description: 'What was taken and not used can be taken again, at once, by those who wait first. More than what was taken does no harm.'
+      summary: Return tokens to a rate limit
+      description: 'Makes tokens that you took but did not use available again, to waiters first. Returning more tokens than currently count against the limit has no further effect.'
       operationId: giveBackRateLimit
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mail
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: What was taken from a rate limit and not used.
+              description: Tokens that were taken from a rate limit but not used.
               $ref: '#/components/schemas/GiveBackRateLimitRequest'
             example:
               cost: 1
@@ -4863,11 +5196,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -4896,18 +5225,18 @@ paths:
     get:
       tags:
         - Rate limits
-      summary: Read a rate limit
-      description: 'Linearizable; under the figures of the last request. A limit that is full is forgotten after a while, and is 404 then.'
+      summary: Get a rate limit
+      description: Returns the limit's state under the parameters of the last successful take. The read is linearizable. An idle limit is eventually deleted and then returns 404.
       operationId: getRateLimit
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mail
       responses:
@@ -4916,7 +5245,7 @@ paths:
           content:
             application/json:
               schema:
-                description: 'A rate limit, under the figures of the last request.'
+                description: 'The state of a rate limit, under the parameters of the last successful take.'
                 $ref: '#/components/schemas/RateLimitReply'
               example:
                 name: mail
@@ -4944,29 +5273,35 @@ paths:
     delete:
       tags:
         - Rate limits
-      summary: Forget what was taken from a rate limit
-      description: 'It is full then. Those who wait have their turns sooner, in the same order, and get it first. Also answered with 204 if it was full before.'
+      summary: Reset a rate limit
+      description: 'Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.'
       operationId: resetRateLimit
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mail
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -4977,11 +5312,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -5007,19 +5338,19 @@ paths:
       tags:
         - Rate limits
       summary: List rate limits
-      description: 'Those from which something was taken lately, sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Returns one page of the rate limits whose names start with `prefix`, sorted by name. A rate limit exists from its first take until shortly after all of its tokens are available again. For the next page, send the response''s `next` as the `after` parameter.'
       operationId: listRateLimits
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -5028,14 +5359,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -5046,7 +5377,7 @@ paths:
           content:
             application/json:
               schema:
-                description: A page of rate limits that are not full.
+                description: A page of the rate limits from which tokens were taken recently.
                 $ref: '#/components/schemas/RateLimitListReply'
               example:
                 items:
@@ -5073,31 +5404,37 @@ paths:
     post:
       tags:
         - Fences
-      summary: Pass a fence
-      description: 'Refused if a higher token has ever passed. Do it right before each write to the resource: this keeps out who comes late, not who pauses in between. Not for semaphores, whose holders'' tokens differ. A fence is made by the first one who passes, and remembers until it is removed.'
+      summary: Check a token against a fence
+      description: 'Records the fencing token, or fails with `stale-token` if a higher token has already passed. Call it immediately before each write to the protected resource. It stops a holder that has been superseded, but not one that stalls between this check and its write. Do not use it with semaphores, whose concurrent holders have different tokens. The first request creates the fence, which exists until you delete it.'
       operationId: passFence
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: archive
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Who wants to write to a resource.
+              description: A request to check a fencing token against a fence before writing to the resource that it protects.
               $ref: '#/components/schemas/PassRequest'
             example:
               fencingToken: 4294967338
@@ -5107,17 +5444,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A fence.
+                description: 'The state of a fence, which records the highest fencing token used with an external resource.'
                 $ref: '#/components/schemas/FenceReply'
               example:
                 resource: archive
@@ -5148,18 +5481,18 @@ paths:
     get:
       tags:
         - Fences
-      summary: Read a fence
-      description: Linearizable.
+      summary: Get a fence
+      description: Returns the highest token that has passed the fence. The read is linearizable.
       operationId: getFence
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: archive
       responses:
@@ -5168,7 +5501,7 @@ paths:
           content:
             application/json:
               schema:
-                description: A fence.
+                description: 'The state of a fence, which records the highest fencing token used with an external resource.'
                 $ref: '#/components/schemas/FenceReply'
               example:
                 resource: archive
@@ -5192,29 +5525,35 @@ paths:
     delete:
       tags:
         - Fences
-      summary: Remove a fence
-      description: 'It forgets the highest token: any token may pass again. For resources that are gone.'
+      summary: Delete a fence
+      description: 'Discards the highest token, so that any token can pass again. Use it when the protected resource no longer exists.'
       operationId: removeFence
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: archive
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -5225,11 +5564,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -5257,19 +5592,19 @@ paths:
       tags:
         - Fences
       summary: List fences
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Returns up to `limit` fences whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.'
       operationId: listFences
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -5278,14 +5613,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -5320,19 +5655,19 @@ paths:
       tags:
         - Queues
       summary: List queues
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`, each as it is read by itself. `next` is what to give as `after` for the next page, null on the last one. Reflects every change acknowledged before; a queue that comes or goes meanwhile may be missing.'
+      description: 'Returns up to `limit` queues whose names start with `prefix`, sorted by name, with their message counts and settings. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request. A queue that is created or deleted during the request may be missing.'
       operationId: listQueues
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -5341,14 +5676,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -5395,23 +5730,23 @@ paths:
     get:
       tags:
         - Queues
-      summary: Read the state of a queue
-      description: 'Counts what is there, dead letters included. Reflects every change acknowledged before. The ETag is that of the settings, so that `If-None-Match` tells whether these have changed.'
+      summary: Get a queue's message counts and settings
+      description: 'The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the message counts have changed.'
       operationId: getQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: If-None-Match
           in: header
-          description: The entity tags of what you have already.
+          description: 'The `ETag` of the version that you already have. If it is still current, the response is 304.'
           schema:
             type: string
       responses:
@@ -5419,13 +5754,13 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A queue.
+                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: mails
@@ -5443,6 +5778,8 @@ paths:
                   onDeadLetter: continue
                   deduplicate: window
                   deduplicationWindowMs: 300000
+        '304':
+          description: Not Modified
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -5462,41 +5799,47 @@ paths:
     put:
       tags:
         - Queues
-      summary: Set the settings of a queue
-      description: 'Creates the queue if it does not exist. What is left out gets its default. Holds for messages that are there already, too. With `If-Match` only if the present settings have one of the entity tags, or there is a queue (`*`); with `If-None-Match: *` only if there is none.'
+      summary: Create or configure a queue
+      description: 'Replaces the queue''s settings, and creates the queue if it does not exist. Omitted fields are reset to their defaults. The settings also apply to messages that are already in the queue. Send the queue''s `ETag` in `If-Match` to make the update conditional. `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.'
       operationId: setQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -5506,7 +5849,7 @@ paths:
         content:
           application/json:
             schema:
-              description: The settings of a queue. What is left out gets its default.
+              description: The settings of a queue. Omitted fields are reset to their defaults.
               $ref: '#/components/schemas/SetQueueRequest'
             example:
               maxLength: 100000
@@ -5517,21 +5860,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A queue.
+                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: mails
@@ -5576,41 +5915,47 @@ paths:
     delete:
       tags:
         - Queues
-      summary: Remove a queue
-      description: 'With all its messages, dead letters and settings. Leases on its messages end at once. The next message creates the queue again. With `If-Match` only if the settings have one of the entity tags.'
+      summary: Delete a queue
+      description: 'Deletes the queue with all its messages, dead letters and settings. Leases on its messages end immediately. The next enqueue creates the queue again. Send `If-Match` to delete the queue only if its settings have not changed.'
       operationId: removeQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: If-Match
           in: header
-          description: '`*`, or entity tags of which the present one must be one.'
+          description: Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: '`*`: there must be nothing yet.'
+          description: Set to `*` to apply the change only if the resource does not exist.
           schema:
             enum:
               - '*'
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -5621,11 +5966,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -5650,278 +5991,45 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  '/v1/queues/{name}/enqueue':
-    post:
-      tags:
-        - Queues
-      summary: Put messages into a queue
-      description: 'One message as `body` with what goes with it, or up to 100 as `messages`, all or none of them. A queue is created by its first message. One that has `maxLength` messages takes no more.'
-      operationId: enqueueMessages
-      parameters:
-        - name: name
-          in: path
-          description: The name. Slashes in it are written `%2F`.
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
-            type: string
-          example: mails
-        - name: Idempotency-Key
-          in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: 'One message (`body` and what goes with it), or up to 100 at once, all or nothing (`messages`), which excludes all other members.'
-              $ref: '#/components/schemas/EnqueueRequest'
-            example:
-              body:
-                invoice: 1017
-              priority: 5
-              deduplicationKey: invoice-1017
-        required: true
-      responses:
-        '201':
-          description: Created
-          headers:
-            Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: The ids of the messages that were put into the queue.
-                $ref: '#/components/schemas/EnqueueReply'
-              example:
-                messageId: 6d0e2c97b1f04a35-5-42
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/queue-full-or-idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-  '/v1/queues/{name}/dequeue':
-    post:
-      tags:
-        - Queues
-      summary: Lease messages
-      description: 'Leases the messages that are first: those of higher priority, then in the order they came, waiting for a first one within `waitMs`. Acknowledge each when its work is done; one that is not acknowledged within `leaseMs` comes back at its old place. No message in time is an empty list, not an error; `paused` then tells whether the queue is paused. Fewer than `max` come if their bodies have more than 4 MiB.'
-      operationId: dequeueMessages
-      parameters:
-        - name: name
-          in: path
-          description: The name. Slashes in it are written `%2F`.
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
-            type: string
-          example: mails
-        - name: Idempotency-Key
-          in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: How many messages to lease. Every member may be left out.
-              $ref: '#/components/schemas/DequeueRequest'
-            example:
-              max: 1
-              waitMs: 0
-              leaseMs: 30000
-              owner: mailer-2
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: Leased messages.
-                $ref: '#/components/schemas/DequeueReply'
-              example:
-                messages:
-                  - messageId: 6d0e2c97b1f04a35-5-42
-                    leaseId: c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42
-                    body:
-                      invoice: 1017
-                    priority: 5
-                    deliveryCount: 1
-                    enqueuedAt: '2026-01-31T09:15:00.000Z'
-                    leaseMs: 30000
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded-or-too-many-waiters'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
-  '/v1/queues/{name}/ack':
-    post:
-      tags:
-        - Queues
-      summary: Acknowledge messages
-      description: 'Removes the messages for good. Leases that had ended are listed as lost; if there is but one and it had ended, that is a 410 with the same list.'
-      operationId: ackMessages
-      parameters:
-        - name: name
-          in: path
-          description: The name. Slashes in it are written `%2F`.
-          required: true
-          schema:
-            maxLength: 200
-            minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
-            type: string
-          example: mails
-        - name: Idempotency-Key
-          in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
-          schema:
-            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: Which deliveries are done with.
-              $ref: '#/components/schemas/AckRequest'
-            example:
-              leaseIds:
-                - c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42
-        required: true
-      responses:
-        '200':
-          description: OK
-          headers:
-            Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                description: What an acknowledgement did.
-                $ref: '#/components/schemas/AckReply'
-              example:
-                acked: 1
-                lost: [ ]
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
-        '410':
-          $ref: '#/components/responses/lease-lost'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '422':
-          $ref: '#/components/responses/idempotency-mismatch'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
   '/v1/queues/{name}/nack':
     post:
       tags:
         - Queues
-      summary: Give messages back
-      description: 'The messages are ready again at their old places, at once or after `delayMs`; those that were delivered `maxDeliveries` times become dead letters. The `reason` stays with them. Lost leases are returned as by ack.'
+      summary: Return messages to the queue (nack)
+      description: 'Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue''s backoff. Messages that have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in the same way as for ack.'
       operationId: nackMessages
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which deliveries could not be processed.
+              description: A request to return messages that could not be processed (a negative acknowledgement).
               $ref: '#/components/schemas/NackRequest'
             example:
               leaseIds:
-                - c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42
+                - YOUR_LEASE_ID
               delayMs: 5000
               reason: no such address
         required: true
@@ -5930,17 +6038,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What giving back did.
+                description: The result of returning messages to the queue.
                 $ref: '#/components/schemas/NackReply'
               example:
                 nacked: 1
@@ -5973,53 +6077,55 @@ paths:
     post:
       tags:
         - Queues
-      summary: Extend leases
-      description: 'The leases begin anew and last `leaseMs`, counted from the sending of the request. Lost leases are returned as by ack.'
+      summary: Extend message leases
+      description: 'Restarts each lease (the visibility timeout) for `leaseMs`, counted from when you sent this request. Ended leases are reported in the same way as for ack.'
       operationId: extendMessages
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: Which leases are to last longer.
+              description: A request to extend the leases (visibility timeouts) of messages.
               $ref: '#/components/schemas/ExtendRequest'
             example:
               leaseIds:
-                - c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42
-              leaseMs: 60000
+                - YOUR_LEASE_ID
+              leaseMs: 600000
         required: true
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What an extension did.
+                description: The result of extending message leases.
                 $ref: '#/components/schemas/ExtendReply'
               example:
                 extended: 1
@@ -6053,28 +6159,34 @@ paths:
       tags:
         - Queues
       summary: Pause a queue
-      description: 'From the answer on it hands out no messages, on no instance, until it is resumed. It takes messages, and what consumers have they can acknowledge.'
+      description: 'Once this request returns, no instance delivers messages from the queue until it is resumed. Producers can still enqueue, and consumers can still acknowledge the messages that they hold.'
       operationId: pauseQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6085,17 +6197,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A queue.
+                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: mails
@@ -6138,28 +6246,34 @@ paths:
       tags:
         - Queues
       summary: Resume a queue
-      description: It hands out messages again. Consumers that wait get them at once.
+      description: Resumes delivery from a paused queue. Waiting consumers receive messages immediately.
       operationId: resumeQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6170,17 +6284,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A queue.
+                description: The message counts and settings of a queue.
                 $ref: '#/components/schemas/QueueReply'
               example:
                 name: mails
@@ -6222,33 +6332,33 @@ paths:
     get:
       tags:
         - Queues
-      summary: Follow a queue
-      description: 'Server-sent events, as they happen: `dead-lettered`, with the id of the message that was delivered too often. The first event is `resync` with the state of the queue, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.'
+      summary: Watch a queue
+      description: 'Streams a `dead-lettered` server-sent event with the id of each message that becomes a dead letter, until you disconnect. A `resync` event with the queue''s full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.'
       operationId: listenToQueue
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Last-Event-ID
           in: header
-          description: The `id` of the last event of an earlier stream.
+          description: 'The `id` of the last event that you received, to resume an earlier stream.'
           schema:
             type: string
       responses:
         '200':
-          description: 'Events as they happen. The answer has no end while any can happen: read it as it comes.'
+          description: 'A stream of server-sent events. The response stays open, so read it incrementally.'
           content:
             text/event-stream:
               schema:
                 type: string
-              example: "event: resync\nid: 5f0c1a7e90b2-17\ndata: {\"name\":\"mails\",\"ready\":12,\"delayed\":0,\"leased\":3,\"deadLettered\":0,\"oldestAgeMs\":4200,\"paused\":false,\"settings\":{\"maxLength\":100000,\"maxDeliveries\":5,\"backoffMs\":1000,\"maxBackoffMs\":300000,\"onDeadLetter\":\"continue\",\"deduplicate\":\"window\",\"deduplicationWindowMs\":300000}}\n\nevent: dead-lettered\nid: 5f0c1a7e90b2-18\ndata: {\"name\":\"mails\",\"messageId\":\"6d0e2c97b1f04a35-5-42\"}\n\n"
+              example: "event: resync\nid: 5f0c1a7e90b2-17\ndata: {\"name\":\"mails\",\"ready\":12,\"delayed\":0,\"leased\":3,\"deadLettered\":0,\"oldestAgeMs\":4200,\"paused\":false,\"settings\":{\"maxLength\":100000,\"maxDeliveries\":5,\"backoffMs\":1000,\"maxBackoffMs\":300000,\"onDeadLetter\":\"continue\",\"deduplicate\":\"window\",\"deduplicationWindowMs\":300000}}\n\nevent: dead-lettered\nid: 5f0c1a7e90b2-18\ndata: {\"name\":\"mails\",\"messageId\":\"6d0e2c97b1f04a35-7e3a91c4-5-42\"}\n\n"
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6267,23 +6377,23 @@ paths:
     get:
       tags:
         - Queues
-      summary: Look at messages
-      description: 'Shows messages without leasing them, in the order in which they leave. `next` is what to give as `after` for the next page, null on the last one; a page ends early when its bodies have more than 4 MiB. Lease ids are never shown.'
+      summary: List messages
+      description: 'Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A page ends early once its bodies exceed 4 MiB. Lease ids are never included.'
       operationId: listMessages
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: state
           in: query
-          description: In which state.
+          description: The state of the messages to list.
           schema:
             enum:
               - ready
@@ -6294,7 +6404,7 @@ paths:
             default: ready
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -6303,9 +6413,9 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The message behind which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
-            pattern: '^([0-9a-f]{16}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?)?$'
+            pattern: '^([0-9a-f]{16}-[0-9a-f]{8}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?)?$'
             type: string
       responses:
         '200':
@@ -6313,11 +6423,11 @@ paths:
           content:
             application/json:
               schema:
-                description: 'Messages of a queue, in the order in which they leave.'
+                description: 'A page of a queue''s messages, in delivery order.'
                 $ref: '#/components/schemas/QueueMessagesReply'
               example:
                 items:
-                  - messageId: 6d0e2c97b1f04a35-5-42
+                  - messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
                     state: dead
                     body:
                       invoice: 1017
@@ -6350,18 +6460,18 @@ paths:
     get:
       tags:
         - Queues
-      summary: Look at a message
-      description: 'Whatever its state is, dead letters included. Tells who got it so far, and why they gave it back. Reflects every change acknowledged before.'
+      summary: Get a message
+      description: 'Returns a message in any state, including a dead letter, with its recent deliveries and their nack reasons. The response reflects every change that was acknowledged before the request.'
       operationId: getMessage
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: messageId
@@ -6371,17 +6481,17 @@ paths:
           schema:
             minLength: 1
             type: string
-          example: 6d0e2c97b1f04a35-5-42
+          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                description: A message as it is in the queue.
+                description: 'A message in a queue, with its state and delivery history.'
                 $ref: '#/components/schemas/QueueMessageReply'
               example:
-                messageId: 6d0e2c97b1f04a35-5-42
+                messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
                 state: dead
                 body:
                   invoice: 1017
@@ -6412,18 +6522,18 @@ paths:
     patch:
       tags:
         - Queues
-      summary: Deliver a message at another time
-      description: 'With `delayMs` now or later, also a dead letter, whose deliveries are then counted anew. With `priority` sooner or later than others. Answers with the message as it is then; with 204 if somebody has processed it since.'
+      summary: Change a message's delay or priority
+      description: '`delayMs` reschedules the message; on a dead letter it also requeues the message and resets its delivery count. `priority` moves the message to another priority. Returns the updated message, or 204 if a consumer has already processed it since the change. Fails with `message-leased` while a consumer holds the message.'
       operationId: changeMessage
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: messageId
@@ -6433,16 +6543,22 @@ paths:
           schema:
             minLength: 1
             type: string
-          example: 6d0e2c97b1f04a35-5-42
+          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6452,7 +6568,7 @@ paths:
         content:
           application/json:
             schema:
-              description: What is to be different about a message; at least one member.
+              description: A request to change a message's delay or priority. At least one field is required.
               $ref: '#/components/schemas/ChangeMessageRequest'
             example:
               delayMs: 0
@@ -6462,20 +6578,16 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A message as it is in the queue.
+                description: 'A message in a queue, with its state and delivery history.'
                 $ref: '#/components/schemas/QueueMessageReply'
               example:
-                messageId: 6d0e2c97b1f04a35-5-42
+                messageId: 6d0e2c97b1f04a35-7e3a91c4-5-42
                 state: ready
                 body:
                   invoice: 1017
@@ -6491,11 +6603,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -6525,18 +6633,18 @@ paths:
     delete:
       tags:
         - Queues
-      summary: Remove a message
-      description: 'Whatever its state is. While a consumer has it only with `force`: their `ack` then finds the lease lost.'
+      summary: Delete a message
+      description: Deletes a message in any state. Deleting a leased message requires `force=true`; the consumer's ack then reports the lease as lost.
       operationId: removeMessage
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: messageId
@@ -6546,22 +6654,28 @@ paths:
           schema:
             minLength: 1
             type: string
-          example: 6d0e2c97b1f04a35-5-42
+          example: 6d0e2c97b1f04a35-7e3a91c4-5-42
         - name: force
           in: query
-          description: Also while somebody has it.
+          description: Delete even if there are active leases.
           schema:
             type: boolean
             default: false
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6572,11 +6686,7 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
         '400':
@@ -6603,29 +6713,35 @@ paths:
     post:
       tags:
         - Queues
-      summary: Put dead letters back
-      description: 'Those named, or up to `max` of them, are ready again, at their old places and as if they had never been delivered.'
+      summary: Redrive dead letters
+      description: 'Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset.'
       operationId: redriveMessages
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6635,7 +6751,7 @@ paths:
         content:
           application/json:
             schema:
-              description: Which dead letters to put back. Every member may be left out.
+              description: A request to requeue dead letters. All fields are optional.
               $ref: '#/components/schemas/RedriveRequest'
             example:
               max: 1000
@@ -6644,17 +6760,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What a redrive did.
+                description: The result of a redrive.
                 $ref: '#/components/schemas/RedriveReply'
               example:
                 redriven: 3
@@ -6686,29 +6798,35 @@ paths:
     post:
       tags:
         - Queues
-      summary: Remove many messages
-      description: 'All that are in the state when their turn comes. What consumers have stays, and so do the queue and its settings.'
+      summary: Purge messages
+      description: 'Deletes all messages in the given state. The purge is not atomic: each message''s state is checked when the purge reaches it. Leased messages, the queue and its settings are kept.'
       operationId: purgeMessages
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: mails
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6718,7 +6836,7 @@ paths:
         content:
           application/json:
             schema:
-              description: Which messages to remove.
+              description: A request to delete all messages in a given state.
               $ref: '#/components/schemas/PurgeRequest'
             example:
               state: dead
@@ -6728,17 +6846,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What a purge did.
+                description: The result of a purge.
                 $ref: '#/components/schemas/PurgeReply'
               example:
                 purged: 3
@@ -6771,19 +6885,19 @@ paths:
       tags:
         - Schedules
       summary: List schedules
-      description: 'Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.'
+      description: 'Returns up to `limit` schedules whose names start with `prefix`, sorted by name. Pass `next` as `after` for the next page.'
       operationId: listSchedules
       parameters:
         - name: prefix
           in: query
-          description: What names must begin with.
+          description: List only names that start with this prefix.
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -6792,14 +6906,14 @@ paths:
             default: 100
         - name: after
           in: query
-          description: 'The name after which to begin: `next` of the page before.'
+          description: 'The pagination cursor: the `next` value of the previous page.'
           schema:
             maxLength: 200
-            pattern: '^([^\x00-,./;-?\[-^`{-\x7F]([^\x00-,/;-?\[-^`{-\x7F]|/)*)?$'
+            pattern: '^([^\x00-\x1F\x7F-\x9F*./]([^\x00-\x1F\x7F-\x9F*/]|/)*)?$'
             type: string
         - name: delimiter
           in: query
-          description: '`/` lists one level, like a folder: `prefixes` has what goes on below it.'
+          description: 'Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.'
           schema:
             enum:
               - /
@@ -6822,9 +6936,12 @@ paths:
                     cron: 30 2 * * *
                     timeZone: Europe/Berlin
                     missed: once
+                    state: active
                     nextAt: '2026-02-01T01:30:00.000Z'
                     lastAt: '2026-01-31T01:30:00.000Z'
-                    lastMessageId: 6d0e2c97b1f04a35-0-42
+                    lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
+                    skippedRuns: 0
+                    principal: reports
                 next: nightly
         '400':
           $ref: '#/components/responses/invalid-request'
@@ -6842,18 +6959,18 @@ paths:
     get:
       tags:
         - Schedules
-      summary: Read a schedule
-      description: Linearizable.
+      summary: Get a schedule
+      description: 'Returns the settings, the state, the next run and any skipped runs. The read is linearizable.'
       operationId: getSchedule
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: nightly
       responses:
@@ -6862,7 +6979,7 @@ paths:
           content:
             application/json:
               schema:
-                description: A schedule.
+                description: A schedule and its progress.
                 $ref: '#/components/schemas/ScheduleReply'
               example:
                 name: nightly
@@ -6873,9 +6990,12 @@ paths:
                 cron: 30 2 * * *
                 timeZone: Europe/Berlin
                 missed: once
+                state: active
                 nextAt: '2026-02-01T01:30:00.000Z'
                 lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-0-42
+                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
+                skippedRuns: 0
+                principal: reports
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6895,29 +7015,35 @@ paths:
     put:
       tags:
         - Schedules
-      summary: Set a schedule
-      description: 'Creates the schedule, or replaces it. If its times stay the same, `nextAt` does, too, so that a program can set it at each of its starts. Times are those of ZooKeeper''s clock. The caller needs permission to use the queue.'
+      summary: Create or replace a schedule
+      description: 'Creates or replaces the schedule. If the timing is unchanged, `nextAt` is kept, and a paused schedule stays paused, so a client can safely set its schedule at every start. The caller needs the `use` permission on the queue (and on the previous queue when replacing), and becomes the schedule''s principal. The service allows 1,000 schedules, and one principal may use only its quota share of them.'
       operationId: setSchedule
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: nightly
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -6927,7 +7053,7 @@ paths:
         content:
           application/json:
             schema:
-              description: 'What to enqueue where, and when: at the times of `cron` in `timeZone`, or every `everyMs`.'
+              description: 'A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`.'
               $ref: '#/components/schemas/SetScheduleRequest'
             example:
               queue: reports
@@ -6943,17 +7069,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A schedule.
+                description: A schedule and its progress.
                 $ref: '#/components/schemas/ScheduleReply'
               example:
                 name: nightly
@@ -6964,9 +7086,12 @@ paths:
                 cron: 30 2 * * *
                 timeZone: Europe/Berlin
                 missed: once
+                state: active
                 nextAt: '2026-02-01T01:30:00.000Z'
                 lastAt: '2026-01-31T01:30:00.000Z'
-                lastMessageId: 6d0e2c97b1f04a35-0-42
+                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
+                skippedRuns: 0
+                principal: reports
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -6992,29 +7117,35 @@ paths:
     delete:
       tags:
         - Schedules
-      summary: Remove a schedule
-      description: Messages that it has enqueued stay in their queue.
+      summary: Delete a schedule
+      description: Messages that it has enqueued stay in their queue. The caller needs `use` on that queue.
       operationId: removeSchedule
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: nightly
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
         - name: reason
           in: query
-          description: 'Why, for the log.'
+          description: 'The reason for this action, recorded in the audit log.'
           schema:
             maxLength: 200
             minLength: 1
@@ -7025,13 +7156,181 @@ paths:
           description: No Content
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '404':
+          $ref: '#/components/responses/not-found'
+        '409':
+          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/schedules/{name}/pause':
+    post:
+      tags:
+        - Schedules
+      summary: Pause a schedule
+      description: The schedule enqueues nothing until it is resumed. The caller needs `use` on the schedule's queue.
+      operationId: pauseSchedule
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: nightly
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+        - name: reason
+          in: query
+          description: 'The reason for this action, recorded in the audit log.'
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
+            type: string
+      responses:
+        '200':
+          description: OK
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
+          content:
+            application/json:
+              schema:
+                description: A schedule and its progress.
+                $ref: '#/components/schemas/ScheduleReply'
+              example:
+                name: nightly
+                queue: reports
+                message:
+                  body:
+                    report: sales
+                cron: 30 2 * * *
+                timeZone: Europe/Berlin
+                missed: once
+                state: paused
+                nextAt: null
+                lastAt: '2026-01-31T01:30:00.000Z'
+                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
+                skippedRuns: 0
+                principal: reports
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '401':
+          $ref: '#/components/responses/unauthenticated'
+        '403':
+          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
+        '404':
+          $ref: '#/components/responses/not-found'
+        '409':
+          $ref: '#/components/responses/idempotency-in-progress-or-wrong-kind'
+        '422':
+          $ref: '#/components/responses/idempotency-mismatch'
+        '429':
+          $ref: '#/components/responses/quota-exceeded'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+        '504':
+          $ref: '#/components/responses/outcome-unknown'
+  '/v1/schedules/{name}/resume':
+    post:
+      tags:
+        - Schedules
+      summary: Resume a schedule
+      description: Continues with the next future run; runs during the pause are dropped. The caller needs `use` on the schedule's queue.
+      operationId: resumeSchedule
+      parameters:
+        - name: name
+          in: path
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
+          required: true
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
+            type: string
+          example: nightly
+        - name: Idempotency-Key
+          in: header
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
+          schema:
+            pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
+            type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
+        - name: reason
+          in: query
+          description: 'The reason for this action, recorded in the audit log.'
+          schema:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
+            type: string
+      responses:
+        '200':
+          description: OK
+          headers:
+            Idempotency-Replayed:
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
+              schema:
+                type: string
+          content:
+            application/json:
+              schema:
+                description: A schedule and its progress.
+                $ref: '#/components/schemas/ScheduleReply'
+              example:
+                name: nightly
+                queue: reports
+                message:
+                  body:
+                    report: sales
+                cron: 30 2 * * *
+                timeZone: Europe/Berlin
+                missed: once
+                state: active
+                nextAt: '2026-02-01T01:30:00.000Z'
+                lastAt: '2026-01-31T01:30:00.000Z'
+                lastMessageId: 6d0e2c97b1f04a35-7e3a91c4-0-42
+                skippedRuns: 0
+                principal: reports
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -7056,21 +7355,27 @@ paths:
     post:
       tags:
         - Transactions
-      summary: Change several things at once
-      description: 'If all conditions of `if` hold, `then` is done, otherwise `else`: all of it in one ZooKeeper transaction. So a consumer acknowledges its message, counts it and stores its result at once, and only while it still holds its lock. Operations act in order, each on what those before it left. One that is refused undoes all: the answer is its own problem, with `index`. A transaction of nothing but reads shows one moment.'
+      summary: Run a transaction
+      description: 'Applies the operations in `then` if all conditions in `if` are met, and otherwise those in `else`, in one atomic ZooKeeper transaction. For example, a consumer can acknowledge a message, increment a counter and store a result together, and only while it holds a lock. Operations run in order, and each sees the effects of the preceding ones. If one fails, nothing is applied, and the response is that operation''s error with its `index`. A read-only transaction returns a consistent snapshot.'
       operationId: runTransaction
       parameters:
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: 'What to do at once, and on what conditions.'
+              description: 'A list of conditions, and the operations to apply atomically depending on whether they are met.'
               $ref: '#/components/schemas/TransactionRequest'
             example:
               if:
@@ -7099,17 +7404,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What a transaction did.
+                description: The result of a transaction.
                 $ref: '#/components/schemas/TransactionReply'
               example:
                 succeeded: true
@@ -7117,7 +7418,7 @@ paths:
                   - name: stock
                     value: 9
                     previous: 10
-                  - messageId: 5c1e0f7a9b3d2846-5-0000000001
+                  - messageId: 5c1e0f7a9b3d2846-7e3a91c4-5-0000000001
         '400':
           $ref: '#/components/responses/invalid-request'
         '401':
@@ -7144,62 +7445,22 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  /v1/idempotency/forget:
-    post:
-      tags:
-        - Idempotency
-      summary: Forget settled requests
-      description: 'Each change under an `Idempotency-Key` is remembered for ten minutes at least, and that takes room. Programs that make hundreds of changes a second give the room back: they collect what `Idempotency-Record` says in the answers, and send a thousand of them at once. Only for requests that were sent once and answered: a repetition that is still on its way would be carried out again. Each caller can have its own requests forgotten only.'
-      operationId: forgetRequests
-      requestBody:
-        content:
-          application/json:
-            schema:
-              description: 'Which requests under keys are settled, so that nothing need be remembered of them.'
-              $ref: '#/components/schemas/ForgetRequest'
-            example:
-              records:
-                - 4f1Zk3pS0aVQyq8mJxE7dT2Lwq0aV3pSyE7dT
-        required: true
-      responses:
-        '204':
-          description: No Content
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '401':
-          $ref: '#/components/responses/unauthenticated'
-        '403':
-          $ref: '#/components/responses/forbidden-or-forbidden-host-or-forbidden-origin'
-        '409':
-          $ref: '#/components/responses/wrong-kind'
-        '413':
-          $ref: '#/components/responses/too-large'
-        '415':
-          $ref: '#/components/responses/unsupported-media-type'
-        '429':
-          $ref: '#/components/responses/quota-exceeded'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-        '504':
-          $ref: '#/components/responses/outcome-unknown'
   '/terraform/{name}':
     get:
       tags:
         - Terraform
-      summary: Get a state of Terraform
-      description: 'The state `shop` is the configuration key `terraform:shop`: `/v1/config/terraform:shop/history` lists its earlier versions.'
+      summary: Get a Terraform state
+      description: 'The state `shop` is stored as the configuration key `terraform:shop`, so `/v1/config/terraform:shop/history` lists its earlier versions.'
       operationId: getTerraformState
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: shop
       responses:
@@ -7207,18 +7468,18 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The state, as a strong entity tag.'
+              description: The strong entity tag of the value.
               schema:
                 type: string
             X-Config-Version:
-              description: Counts from 1 for the key's life.
+              description: 'The version number, starting at 1 when the key is created.'
               schema:
                 type: string
           content:
             application/octet-stream:
               schema:
                 type: string
-                description: 'A request whose body may be anything, and is kept as it is.'
+                description: 'Binds a request whose body is stored verbatim, whatever its content type.'
                 format: binary
               example: '{ "version": 4, "serial": 1, "lineage": "335ddd42-9427-f8dd-6f52-f5c0dd95bce2", "outputs": {}, "resources": [] }'
         '400':
@@ -7242,23 +7503,23 @@ paths:
     post:
       tags:
         - Terraform
-      summary: Write a state of Terraform
-      description: 'With `ID`, that of a lock, only as long as this lock is held. Without it only if nobody holds one. Terraform takes the lock with the methods `LOCK` and `UNLOCK` on the same path, of which this document cannot tell. The state `shop` has the lock `terraform:shop`: `/v1/locks/terraform:shop` shows who has it.'
+      summary: Write a Terraform state
+      description: 'With `ID`, the write succeeds only while the lock with that ID is held. Without `ID`, it succeeds only if the state is not locked. Terraform locks the state with the `LOCK` and `UNLOCK` methods on the same path, which OpenAPI cannot describe. The state `shop` uses the lock `terraform:shop`, which you can inspect at `/v1/locks/terraform:shop`.'
       operationId: putTerraformState
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: shop
         - name: ID
           in: query
-          description: The ID of a lock that Terraform has taken.
+          description: The ID of the lock that Terraform holds on this state.
           schema:
             maxLength: 200
             minLength: 1
@@ -7266,10 +7527,16 @@ paths:
             type: string
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
@@ -7290,21 +7557,17 @@ paths:
           description: OK
           headers:
             ETag:
-              description: 'The version, as a strong entity tag.'
+              description: 'The resource''s version as a strong entity tag, for `If-Match` and `If-None-Match`.'
               schema:
                 type: string
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: A version of a configuration key.
+                description: The metadata of one version of a configuration key.
                 $ref: '#/components/schemas/ConfigReply'
               example:
                 key: terraform:shop
@@ -7342,42 +7605,44 @@ paths:
     delete:
       tags:
         - Terraform
-      summary: Remove a state of Terraform
-      description: 'With its history, even if somebody has the lock. It is no error if there is none.'
+      summary: Delete a Terraform state
+      description: 'Deletes the state and its history, even if the state is locked. Succeeds even if the state does not exist.'
       operationId: removeTerraformState
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: shop
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       responses:
         '200':
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: 'Tells that a configuration key is gone; the data of the event `removed`, too.'
+                description: Reports that a configuration key was deleted. It is also the data of the `removed` event.
                 $ref: '#/components/schemas/ConfigRemovedReply'
               example:
                 key: terraform:shop
@@ -7403,31 +7668,37 @@ paths:
     post:
       tags:
         - Dapr
-      summary: Lock a resource as with Dapr
-      description: 'The path names the store. The lock `store:resource` is one like all others: `GET /v1/locks/store:resource` shows who has it. Dapr''s locks can be neither waited for nor renewed; `POST /v1/locks/{name}/acquire` can do both.'
+      summary: Acquire a lock (Dapr API)
+      description: '`name` is the Dapr lock store. The request acquires the ordinary lock `store:resourceId`, which you can inspect at `GET /v1/locks/store:resourceId`. Dapr''s API supports neither waiting nor renewal; use `/v1/locks` if you need them.'
       operationId: lockForDapr
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: lockstore
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: What a program of Dapr wants to lock.
+              description: A lock request in the format of Dapr's distributed lock API.
               $ref: '#/components/schemas/DaprLockRequest'
             example:
               resourceId: report
@@ -7439,17 +7710,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: Whether a program of Dapr got a lock.
+                description: The result of a Dapr lock request.
                 $ref: '#/components/schemas/DaprLockReply'
               example:
                 success: true
@@ -7479,31 +7746,37 @@ paths:
     post:
       tags:
         - Dapr
-      summary: Unlock a resource as with Dapr
-      description: 'Ends only what was locked with Dapr''s API, by a caller with the same key or name. Status 0: it is unlocked. 1: it was not locked. 2: another owner has it.'
+      summary: Release a lock (Dapr API)
+      description: 'Releases a lock that the same principal acquired through the Dapr API with the same `lockOwner`. `status` is 0 if the lock was released, 1 if it was not held, and 2 if another owner holds it.'
       operationId: unlockForDapr
       parameters:
         - name: name
           in: path
-          description: The name. Slashes in it are written `%2F`.
+          description: 'The resource''s name, percent-encoded. Write a slash as `%2F`.'
           required: true
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
           example: lockstore
         - name: Idempotency-Key
           in: header
-          description: 'A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.'
+          description: 'A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.'
           schema:
             pattern: '^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$'
             type: string
+        - name: Idempotency-Retention
+          in: header
+          description: 'The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server''s `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request''s wait and all its retries. A shorter retention allows more requests per second.'
+          schema:
+            minimum: 30
+            type: integer
       requestBody:
         content:
           application/json:
             schema:
-              description: What a program of Dapr wants to unlock.
+              description: An unlock request in the format of Dapr's distributed lock API.
               $ref: '#/components/schemas/DaprUnlockRequest'
             example:
               resourceId: report
@@ -7514,17 +7787,13 @@ paths:
           description: OK
           headers:
             Idempotency-Replayed:
-              description: 'Given, and `true`, if this is the answer to an earlier request with the same key.'
-              schema:
-                type: string
-            Idempotency-Record:
-              description: 'Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes.'
+              description: Present and `true` if the response is replayed from an earlier request with the same key.
               schema:
                 type: string
           content:
             application/json:
               schema:
-                description: What became of an unlock.
+                description: The result of a Dapr unlock request.
                 $ref: '#/components/schemas/DaprUnlockReply'
               example:
                 status: 0
@@ -7550,85 +7819,12 @@ paths:
           $ref: '#/components/responses/store-unavailable-or-draining'
         '504':
           $ref: '#/components/responses/outcome-unknown'
-  /livez:
-    get:
-      tags:
-        - Service
-      summary: Whether the process lives
-      description: 'Says nothing of ZooKeeper: restarting the process would not bring it back.'
-      operationId: getLive
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: The answer of a health probe that succeeds.
-                $ref: '#/components/schemas/ProbeReply'
-              example:
-                status: live
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '403':
-          $ref: '#/components/responses/forbidden-host'
-        '500':
-          $ref: '#/components/responses/internal-error'
-  /readyz:
-    get:
-      tags:
-        - Service
-      summary: Whether the instance can serve
-      description: 'Needs a live ZooKeeper session, and fails as soon as the instance begins to shut down.'
-      operationId: getReady
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: The answer of a health probe that succeeds.
-                $ref: '#/components/schemas/ProbeReply'
-              example:
-                status: ready
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '403':
-          $ref: '#/components/responses/forbidden-host'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
-  /healthz:
-    get:
-      tags:
-        - Service
-      summary: Whether the instance can serve
-      description: 'Needs a live ZooKeeper session, and fails as soon as the instance begins to shut down.'
-      operationId: getHealth
-      responses:
-        '200':
-          description: OK
-          content:
-            application/json:
-              schema:
-                description: The answer of a health probe that succeeds.
-                $ref: '#/components/schemas/ProbeReply'
-              example:
-                status: ready
-        '400':
-          $ref: '#/components/responses/invalid-request'
-        '403':
-          $ref: '#/components/responses/forbidden-host'
-        '500':
-          $ref: '#/components/responses/internal-error'
-        '503':
-          $ref: '#/components/responses/store-unavailable-or-draining'
   /v1/status:
     get:
       tags:
         - Service
-      summary: See the state of the instance
-      description: 'The version, the instance and its connection to ZooKeeper. Answers also while ZooKeeper is away.'
+      summary: Get the instance's status
+      description: 'Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.'
       operationId: getStatus
       responses:
         '200':
@@ -7636,7 +7832,7 @@ paths:
           content:
             application/json:
               schema:
-                description: The state of the instance that answers.
+                description: The status of the instance that handled the request.
                 $ref: '#/components/schemas/StatusReply'
               example:
                 version: 0.1.0
@@ -7663,13 +7859,13 @@ paths:
     get:
       tags:
         - Service
-      summary: Find what callers contend for most
-      description: 'Names the locks, elections, semaphores and computed values for which callers of this instance waited longest in the last five minutes, or which were held longest, or of which most leases were granted. Ask every instance for the whole picture. A few hundred are remembered, however many there are.'
+      summary: List the most contended resources
+      description: 'Ranks locks, elections, semaphores and single-flight values by wait time, hold time or number of grants over the last five minutes. The statistics cover only this instance''s clients, so query every instance for a complete picture. An instance tracks only the few hundred busiest resources.'
       operationId: listHotResources
       parameters:
         - name: by
           in: query
-          description: 'Those for which callers waited longest (`waits`), which were held longest (`holds`), or of which most leases were granted (`churn`).'
+          description: 'The measure to rank by: total wait time (`waits`), total hold time (`holds`) or number of grants (`churn`).'
           schema:
             enum:
               - waits
@@ -7679,7 +7875,7 @@ paths:
             default: waits
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of resources to return.
           schema:
             maximum: 100
             minimum: 1
@@ -7692,7 +7888,7 @@ paths:
           content:
             application/json:
               schema:
-                description: The resources that callers of one instance wanted most.
+                description: The most contended resources on one instance.
                 $ref: '#/components/schemas/HotReply'
               example:
                 by: waits
@@ -7701,7 +7897,7 @@ paths:
                   - kind: locks
                     name: report
                     grants: 15
-                    refusals: 2
+                    rejections: 2
                     waits: 12
                     waitedMs: 3400
                     heldMs: 9000
@@ -7715,17 +7911,90 @@ paths:
           $ref: '#/components/responses/quota-exceeded'
         '500':
           $ref: '#/components/responses/internal-error'
+  /livez:
+    get:
+      tags:
+        - Service
+      summary: Liveness probe
+      description: 'Succeeds while the process serves requests. It does not check ZooKeeper, because a restart would not bring ZooKeeper back.'
+      operationId: getLive
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                description: The response of a successful health probe.
+                $ref: '#/components/schemas/ProbeReply'
+              example:
+                status: live
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '403':
+          $ref: '#/components/responses/forbidden-host'
+        '500':
+          $ref: '#/components/responses/internal-error'
+  /readyz:
+    get:
+      tags:
+        - Service
+      summary: Readiness probe
+      description: Succeeds while the instance has a live ZooKeeper session. Fails as soon as the instance begins to shut down.
+      operationId: getReady
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                description: The response of a successful health probe.
+                $ref: '#/components/schemas/ProbeReply'
+              example:
+                status: ready
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '403':
+          $ref: '#/components/responses/forbidden-host'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
+  /healthz:
+    get:
+      tags:
+        - Service
+      summary: Readiness probe
+      description: Succeeds while the instance has a live ZooKeeper session. Fails as soon as the instance begins to shut down.
+      operationId: getHealth
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                description: The response of a successful health probe.
+                $ref: '#/components/schemas/ProbeReply'
+              example:
+                status: ready
+        '400':
+          $ref: '#/components/responses/invalid-request'
+        '403':
+          $ref: '#/components/responses/forbidden-host'
+        '500':
+          $ref: '#/components/responses/internal-error'
+        '503':
+          $ref: '#/components/responses/store-unavailable-or-draining'
   /v1/audit:
     get:
       tags:
         - Service
-      summary: See who did what
-      description: 'The newest changes, and requests that were refused because of who asked or how much they have. It is what this one instance remembers since its start, up to `LockService:AuditMemoryMegabytes`; the logs of all instances have everything, under the category `LockService.Audit`. A request about several kinds of resources, or very many names, has several items. Needs `admin` on the resource, or on `service` for all; names on which you have none are left out.'
+      summary: Query the audit log
+      description: 'Returns recent changes, and requests that were rejected by authentication, authorization or a quota. It covers only what this instance holds in memory since it started, up to `LockService:AuditMemoryMegabytes`; the full audit log is in the logs of all instances, in the category `LockService.Audit`. A request with several kinds of resources or many names has several items. Requires the `admin` permission on the resource, or on `service` if `kind` is omitted. Names that you may not administer are omitted.'
       operationId: getAudit
       parameters:
         - name: kind
           in: query
-          description: 'The kind of resource, as in its route; all if left out.'
+          description: Return only records for this kind of resource.
           schema:
             enum:
               - barriers
@@ -7743,32 +8012,32 @@ paths:
             type: string
         - name: name
           in: query
-          description: The resource; needs `kind`. All of the kind if left out.
+          description: Return only records for the resource with this name. Requires `kind`.
           schema:
             maxLength: 200
             minLength: 1
-            pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
         - name: principal
           in: query
-          description: Who asked; everybody if left out.
+          description: Return only requests made by this principal.
           schema:
             type: string
         - name: since
           in: query
-          description: Only what was answered at this time or later.
+          description: Return only records from this time or later.
           schema:
             type: string
             format: date-time
         - name: until
           in: query
-          description: Only what was answered at this time or earlier.
+          description: Return only records from this time or earlier.
           schema:
             type: string
             format: date-time
         - name: limit
           in: query
-          description: The most items of the answer.
+          description: The maximum number of items to return.
           schema:
             maximum: 1000
             minimum: 1
@@ -7781,7 +8050,7 @@ paths:
           content:
             application/json:
               schema:
-                description: What an instance remembers of its audit.
+                description: The recent audit records that this instance holds in memory.
                 $ref: '#/components/schemas/AuditReply'
               example:
                 items:
@@ -7791,7 +8060,8 @@ paths:
                     method: DELETE
                     route: '/v1/locks/{name}'
                     kind: locks
-                    resource: report
+                    resources:
+                      - report
                     status: 204
                     reason: stuck since the morning
         '400':
@@ -7815,17 +8085,20 @@ components:
         queue:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The queue.
+          description: The queue's name.
         leaseIds:
           maxItems: 100
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
       additionalProperties: false
-      description: As the request to acknowledge messages.
+      description: Acknowledges messages. The transaction fails if any of the leases has ended.
     AckReply:
       required:
         - acked
@@ -7834,14 +8107,14 @@ components:
       properties:
         acked:
           type: integer
-          description: How many messages were removed for good.
+          description: The number of messages that were acknowledged and deleted.
           format: int32
         lost:
           type: array
           items:
             type: string
-          description: 'The leases that had ended before; their messages have come back, or were acknowledged by another.'
-      description: What an acknowledgement did.
+          description: 'The ids of the leases that had already ended. Their messages may be, or may already have been, delivered again.'
+      description: The result of acknowledging messages.
     AckRequest:
       required:
         - leaseIds
@@ -7852,10 +8125,13 @@ components:
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          description: The leases from the answer to dequeue.
+          description: The lease ids returned by dequeue.
       additionalProperties: false
-      description: Which deliveries are done with.
+      description: A request to acknowledge messages that were processed successfully.
     AcquirePermitsRequest:
       type: object
       properties:
@@ -7865,7 +8141,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How many permits, all or none of them; of a pool, how many members. Default: 1.'
+          description: 'The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none. Default: 1.'
           format: int64
         limit:
           maximum: 1000000
@@ -7873,7 +8149,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How many permits the semaphore has. If there is none of that name, this makes it, for as long as anybody uses it. Another limit than the one in force is refused as `limit-mismatch`.'
+          description: 'The semaphore''s total number of permits. If the semaphore does not exist, it is created with this limit and exists while it has holders or waiters. If it exists with a different limit, the request fails with `limit-mismatch`.'
           format: int64
         ttlMs:
           maximum: 86400000
@@ -7881,7 +8157,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
         leaseId:
           maxLength: 512
@@ -7890,14 +8166,14 @@ components:
           type:
             - 'null'
             - string
-          description: 'A lease of your own on permits of this semaphore: you get it back, renewed for `ttlMs` but never to less than it has. No further permits are taken, and the other members do not count then.'
+          description: 'The id of a lease that you already hold on this semaphore. The service returns the same lease, renewed for `ttlMs` but never shortened. No additional permits are acquired, and the other fields are ignored.'
         waitMs:
           maximum: 600000
           minimum: 0
           type:
             - 'null'
             - integer
-          description: 'How long to wait in the queue if there are not enough free permits; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long to wait if too few permits are available, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
         priority:
           maximum: 9
@@ -7905,7 +8181,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority. Default: 0.'
+          description: 'Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the longest-waiting client is next after it has been overtaken nine times. Default: 0.'
           format: int64
         owner:
           maxLength: 200
@@ -7914,16 +8190,16 @@ components:
           type:
             - 'null'
             - string
-          description: 'Who asks, for people to read; not an identity. The caller''s address if left out.'
+          description: 'A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client''s IP address.'
         metadata:
           type:
             - 'null'
             - object
           additionalProperties:
             type: string
-          description: 'Texts that everybody may see who reads the semaphore; at most 4 KiB together, as JSON.'
+          description: String key-value pairs that are visible to every client that can read the semaphore. At most 4 KiB as JSON.
       additionalProperties: false
-      description: What an acquisition of permits asks for. Every member may be left out.
+      description: A request to acquire permits from a semaphore. All fields are optional.
     AcquireRequest:
       type: object
       properties:
@@ -7933,7 +8209,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
         maxHoldMs:
           maximum: 86400000
@@ -7941,7 +8217,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the lease can be renewed to last, from its grant on: renewals give less and less, and are then refused as `lease-lost`. A longer `ttlMs` is shortened to it. For ever if left out.'
+          description: 'The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.'
           format: int64
         leaseId:
           maxLength: 512
@@ -7950,14 +8226,14 @@ components:
           type:
             - 'null'
             - string
-          description: 'A lease of your own on this very lock: you get it back, renewed for `ttlMs` but never to less than it has, with the same token. The lock is not taken twice, and one release ends it. `mode` must be the lease''s; the other members do not count then.'
+          description: 'The id of a lease that you already hold on this lock. The service returns the same lease and fencing token, renewed for `ttlMs` but never shortened. There is no hold count: one release ends the lease. `mode` must match the lease, and the other fields are ignored.'
         waitMs:
           maximum: 600000
           minimum: 0
           type:
             - 'null'
             - integer
-          description: 'How long to wait in the queue if the lock is not free; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long to wait if the lock is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
         priority:
           maximum: 9
@@ -7965,7 +8241,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority. Default: 0.'
+          description: 'Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the longest-waiting client is next after it has been overtaken nine times. Default: 0.'
           format: int64
         lockDelayMs:
           maximum: 600000
@@ -7973,7 +8249,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'For how long nobody gets the lock if the lease ends otherwise than by its release: when it expires or is force-released. What its holder has sent to resources that know nothing of fencing tokens has arrived by then. Default: 0.'
+          description: 'How long the lock stays unavailable after this lease expires or is force-released, in milliseconds. The delay lets the old holder''s in-flight requests finish, which protects resources that cannot check fencing tokens. It does not apply after a normal release. Default: 0.'
           format: int64
         minHoldMs:
           maximum: 2678400000
@@ -7981,13 +8257,13 @@ components:
           type:
             - 'null'
             - integer
-          description: 'For how long after its grant nobody else gets the lock, although you have released it: for work that is to be done once, by callers whose clocks differ. A release with `reopen` ends that. So does a lease that expires or is force-released, since the work may not have been done. Default: 0.'
+          description: 'The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease expires or is force-released, because the job may not have finished. Default: 0.'
           format: int64
         mode:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LockMode'
-          description: 'One exclusive holder, or any number of shared ones. Default: exclusive.'
+          description: '`exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive.'
         owner:
           maxLength: 200
           minLength: 1
@@ -7995,16 +8271,16 @@ components:
           type:
             - 'null'
             - string
-          description: 'Who asks, for people to read; not an identity. The caller''s address if left out.'
+          description: 'A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client''s IP address.'
         metadata:
           type:
             - 'null'
             - object
           additionalProperties:
             type: string
-          description: 'Texts that everybody may see who reads the lock; at most 4 KiB together, as JSON.'
+          description: String key-value pairs that are visible to every client that can read the lock. At most 4 KiB as JSON.
       additionalProperties: false
-      description: What an acquisition asks for. Every member may be left out.
+      description: A request to acquire a lock. All fields are optional.
     ArriveRequest:
       required:
         - participant
@@ -8014,14 +8290,14 @@ components:
         participant:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: Who has come. A participant that comes twice in one generation counts once.
+          description: The participant's name. A participant that arrives twice in one generation is counted once.
         parties:
           maximum: 1000
           minimum: 1
           type: integer
-          description: 'How many participants make a generation, this one included; the same for all of them.'
+          description: 'The number of participants needed to open the barrier, including this one. All participants must send the same number.'
           format: int64
         waitMs:
           maximum: 600000
@@ -8029,12 +8305,12 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait for the others. Advised: 50 s or less behind proxies. Default: 60000.'
+          description: 'How long to wait for the other participants, in milliseconds. Use 50,000 or less behind a proxy. Default: 60000.'
           format: int64
         data:
-          description: 'What the others see of the participant: any JSON value of at most 4 KiB, and at most 128 KiB for all `parties` together.'
+          description: 'Data to pass to the other participants: any JSON value of at most 4 KiB, and at most 128 KiB divided by `parties`.'
       additionalProperties: false
-      description: 'Who has come to a barrier, and for how many others it waits.'
+      description: A request to arrive at a barrier and wait for the other participants.
     AssignedPartition:
       required:
         - fencingToken
@@ -8043,13 +8319,13 @@ components:
       properties:
         partition:
           type: integer
-          description: 'Its number, from 0.'
+          description: 'The partition number, starting at 0.'
           format: int32
         fencingToken:
           type: integer
-          description: Higher than all tokens with which anybody had it before.
+          description: The fencing token of this assignment. It is higher than the tokens of all earlier owners of the partition.
           format: int64
-      description: A partition as a member has it.
+      description: A partition that a member owns.
     AssignmentReply:
       required:
         - assigned
@@ -8061,29 +8337,29 @@ components:
       properties:
         generation:
           type: integer
-          description: Rises with every change of the assignment. Of two answers that overtake each other the one with the higher number counts.
+          description: 'A number that increases with every change of the assignment. If responses arrive out of order, use the one with the higher generation.'
           format: int64
         partitions:
           type: integer
-          description: Into how many partitions the work is divided.
+          description: The total number of partitions.
           format: int32
         assigned:
           type: array
           items:
-            description: A partition as a member has it.
+            description: A partition that a member owns.
             $ref: '#/components/schemas/AssignedPartition'
-          description: 'What the member is to work on, for as long as its lease lasts.'
+          description: The partitions that the member should work on while its lease is valid.
         revoked:
           type: array
           items:
-            description: A partition as a member has it.
+            description: A partition that a member owns.
             $ref: '#/components/schemas/AssignedPartition'
-          description: 'What it is to stop working on, and then to send back as `released`. Nobody else gets it before.'
+          description: The partitions that the member must stop working on and then send in `released`. They are not reassigned until it does so or loses its lease.
         syncAfterMs:
           type: integer
-          description: Within what time to ask again.
+          description: 'The time within which the member should request its assignment again, in milliseconds.'
           format: int64
-      description: 'What a member is to work on. Each partition is one member''s at a time, like an exclusive lock.'
+      description: 'The partitions assigned to a group member. A partition has at most one owner at a time, like an exclusive lock.'
     AssignmentRequest:
       required:
         - leaseId
@@ -8095,12 +8371,12 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to join.
+          description: The lease id returned by join.
         partitions:
           maximum: 4096
           minimum: 1
           type: integer
-          description: 'Into how many partitions the work is divided: the same for all members. They are numbered from 0.'
+          description: 'The total number of partitions, which are numbered from 0. All members must send the same number.'
           format: int32
         released:
           maxItems: 4096
@@ -8108,14 +8384,14 @@ components:
             - 'null'
             - array
           items:
-            description: A partition that a member has given up.
+            description: A partition that a member has stopped working on.
             $ref: '#/components/schemas/ReleasedPartition'
-          description: 'What the last answer had in `revoked`, as soon as the member has stopped working on it.'
+          description: The partitions from an earlier response's `revoked` list that the member has stopped working on.
         after:
           type:
             - 'null'
             - integer
-          description: 'With `waitMs`: hold the answer back until the assignment has another generation than this one.'
+          description: 'For long polling: wait up to `waitMs` until the assignment''s generation differs from this one.'
           format: int64
         waitMs:
           maximum: 600000
@@ -8123,10 +8399,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to hold the answer back; 0 to be answered at once. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long to wait for a change, in milliseconds. With 0 the response is immediate. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
       additionalProperties: false
-      description: 'A member asks what to work on, and sends back what it has given up.'
+      description: A member's request for its current partition assignment. The request also returns revoked partitions to the group.
     AuditItem:
       required:
         - address
@@ -8138,40 +8414,45 @@ components:
       properties:
         at:
           type: string
-          description: When it was answered; for people to read.
+          description: 'When the response was sent, by the instance''s wall clock.'
           format: date-time
         principal:
           type: string
-          description: Who asked; left out if callers need not say who they are.
+          description: The client's authenticated identity. Omitted if the client was not authenticated.
         address:
           minLength: 1
           type: string
-          description: From where.
+          description: The client's IP address.
         method:
           minLength: 1
           type: string
-          description: The method.
+          description: The HTTP method.
         route:
           minLength: 1
           type: string
-          description: 'The route, without names.'
+          description: 'The route template, such as `/v1/locks/{name}/acquire`.'
         kind:
           type: string
-          description: The kind of resource that it was about; left out if it was about none.
-        resource:
-          type: string
-          description: 'What it was about: the names where you may overrule others, with spaces between several. A request with many names has further items.'
+          description: 'The kind of resource, such as `locks`. Omitted if the request did not refer to a resource.'
+        resources:
+          type: array
+          items:
+            type: string
+          description: 'The names that the request referred to, limited to those you may administer. A request with many names has several items.'
         status:
           type: integer
-          description: The status of the answer.
+          description: The HTTP status of the response.
           format: int32
         code:
           type: string
-          description: The code of the problem that was answered; left out if there was none.
+          description: The error code of the response. Omitted if the request succeeded.
         reason:
           type: string
-          description: 'Why, as the caller said; left out if nothing was said.'
-      description: 'A request that changed something, or was refused because of who asked or how much they have.'
+          description: The reason that the client gave for the request. Omitted if it gave none.
+        owner:
+          type: string
+          description: 'The owner, candidate, member or participant that the request body named. Omitted if it named none.'
+      description: 'The audit record of a request that changed state, or that was rejected by authentication, authorization or a quota.'
     AuditReply:
       required:
         - items
@@ -8180,10 +8461,10 @@ components:
         items:
           type: array
           items:
-            description: 'A request that changed something, or was refused because of who asked or how much they have.'
+            description: 'The audit record of a request that changed state, or that was rejected by authentication, authorization or a quota.'
             $ref: '#/components/schemas/AuditItem'
-          description: 'Requests, newest first.'
-      description: What an instance remembers of its audit.
+          description: 'The audit records, newest first.'
+      description: The recent audit records that this instance holds in memory.
     BarrierIncompleteProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -8195,15 +8476,15 @@ components:
               type: array
               items:
                 type: string
-              description: 'With barrier-incomplete: the names of those who were there, the caller''s participant included.'
+              description: 'The names of the participants that had arrived, including the caller.'
             parties:
               type: integer
-              description: 'With barrier-incomplete: how many were wanted.'
+              description: The number of participants needed to open the barrier.
               format: int64
             code:
               const: barrier-incomplete
               type: string
-      description: 'The participant did not go on, and is not at the barrier any more.'
+      description: 'The barrier did not open, and the participant is no longer waiting at it.'
     BarrierListReply:
       required:
         - items
@@ -8215,19 +8496,25 @@ components:
           items:
             description: A barrier in a list.
             $ref: '#/components/schemas/WaitingBarrierReply'
-          description: The barriers in the order of their names. A page may have fewer than `limit` although more follow.
+          description: 'The barriers, sorted by name. A page can have fewer than `limit` items even if more pages follow.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
-      description: A page of barriers at which somebody waits.
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
+      description: A page of barriers that have waiting participants.
     BarrierReply:
       required:
         - generation
@@ -8239,26 +8526,26 @@ components:
         name:
           minLength: 1
           type: string
-          description: The barrier.
+          description: The barrier's name.
         generation:
           type:
             - 'null'
             - integer
-          description: The last generation that went on; null if none did lately.
+          description: 'The number of the last generation that was released, or null if the barrier has not opened recently.'
           format: int64
         parties:
           type:
             - 'null'
             - integer
-          description: How many the present participants wait for; null if none is there.
+          description: 'The number of participants needed to open the barrier, or null if no participant is waiting.'
           format: int64
         participants:
           type: array
           items:
-            description: A participant.
+            description: A participant at a barrier.
             $ref: '#/components/schemas/ParticipantReply'
-          description: 'Who is there, in the order of their arrival.'
-      description: Who is at a barrier. One that nobody ever came to looks like one where nobody is.
+          description: 'The waiting participants, in arrival order.'
+      description: The state of a barrier. A barrier that was never used is reported as having no participants.
     CampaignRequest:
       required:
         - candidate
@@ -8267,18 +8554,18 @@ components:
         candidate:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: Who stands. A candidate that campaigns twice stands twice.
+          description: 'The candidate''s name. Names are not deduplicated: two campaigns with the same name are two candidates.'
         value:
-          description: 'What everybody sees of the candidate while it leads, its address for instance: any JSON value of at most 4 KiB.'
+          description: 'A value to publish while this candidate is the leader, such as its address: any JSON value of at most 4 KiB.'
         ttlMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: 'How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
         leaseId:
           maxLength: 512
@@ -8287,14 +8574,14 @@ components:
           type:
             - 'null'
             - string
-          description: 'The lease with which you lead already, if you have restarted for instance: you lead on at once, with the new `value` and the same term, for `ttlMs` but never for less than you have. The other members do not count then. If the lease has ended, you are told `lease-lost`: campaign anew without it.'
+          description: 'The id of a leadership lease that you already hold, for example from before a restart. You remain the leader with the same term and the new `value`, and the lease is renewed for `ttlMs` but never shortened. The other fields are ignored. If the lease has ended, the request fails with `lease-lost`; campaign again without `leaseId`.'
         waitMs:
           maximum: 600000
           minimum: 0
           type:
             - 'null'
             - integer
-          description: 'How long to stand if there is a leader; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long to wait for leadership if another candidate is the leader, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
         priority:
           maximum: 9
@@ -8302,10 +8589,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The highest leads first, and within each first come, first served. Whoever has stood longest is next after nine of a higher priority. Default: 0.'
+          description: 'Candidates with a higher priority are elected first, and candidates with equal priority in arrival order. To prevent starvation, the longest-waiting candidate is next after it has been overtaken nine times. Default: 0.'
           format: int64
       additionalProperties: false
-      description: 'Who stands in an election, and how.'
+      description: A request to become the leader of an election.
     ChangeMessageRequest:
       type: object
       properties:
@@ -8315,7 +8602,7 @@ components:
           type:
             - 'null'
             - integer
-          description: How long the message stays hidden from now on; 0 to have it delivered now. A dead letter is delivered again.
+          description: 'The new delay from now, in milliseconds. With 0 the message is ready immediately. Setting it on a dead letter requeues the message.'
           format: int64
         priority:
           maximum: 9
@@ -8323,10 +8610,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'Its priority. With another one it comes behind those that have it, and gets another `messageId`.'
+          description: 'The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`.'
           format: int64
       additionalProperties: false
-      description: What is to be different about a message; at least one member.
+      description: A request to change a message's delay or priority. At least one field is required.
     ConfigHistoryReply:
       required:
         - items
@@ -8335,10 +8622,10 @@ components:
         items:
           type: array
           items:
-            description: A version of a configuration key.
+            description: The metadata of one version of a configuration key.
             $ref: '#/components/schemas/ConfigReply'
-          description: 'The last 20 at least, newest first.'
-      description: The versions of a configuration key that are kept.
+          description: 'The versions, newest first. At least the last 20 are retained.'
+      description: The retained versions of a configuration key.
     ConfigItem:
       required:
         - contentType
@@ -8352,42 +8639,42 @@ components:
         key:
           minLength: 1
           type: string
-          description: The key.
+          description: The key's name.
         version:
           type: integer
-          description: Counts from 1 for the key's life.
+          description: The version number. It starts at 1 when the key is created and increases with every write.
           format: int64
         size:
           type: integer
-          description: The body's bytes.
+          description: The size of the value in bytes.
           format: int32
         contentType:
           minLength: 1
           type: string
-          description: What the body is.
+          description: The media type of the value.
         modifiedAt:
           type: string
-          description: When the version was put; for people to read.
+          description: 'When this version was written (wall-clock time, for display).'
           format: date-time
         modifiedBy:
           minLength: 1
           type: string
-          description: 'Who put it: the caller''s name or address.'
+          description: 'The principal that wrote this version, or the client''s IP address if it was not authenticated.'
         comment:
           type: string
-          description: Why; left out if nothing was said.
+          description: The comment that was sent with this version. Omitted if there was none.
         etag:
           type: string
-          description: 'The key''s entity tag, as `ETag` gives it: for `If-Match`.'
+          description: The key's `ETag`. Send it in `If-Match` to make a write conditional.
         value:
-          description: 'The body, if it is JSON.'
+          description: 'The value, if it is JSON.'
         text:
           type: string
-          description: 'The body, if it is other text in UTF-8, or JSON that is nested too deeply to stand in an answer.'
+          description: 'The value, if it is UTF-8 text other than JSON, or JSON that is nested too deeply to embed in a response.'
         base64:
           type: string
-          description: 'The body, if it is neither.'
-      description: 'A configuration key in a list, and in the events `set` and `resync`. Of `value`, `text` and `base64` it has one if values were asked for, and else none.'
+          description: 'The value in Base64, if it is neither JSON nor UTF-8 text.'
+      description: 'A configuration key as it appears in lists and in the `set` and `resync` events. If values were requested, one of `value`, `text` and `base64` holds the value.'
     ConfigListReply:
       required:
         - items
@@ -8397,21 +8684,27 @@ components:
         items:
           type: array
           items:
-            description: 'A configuration key in a list, and in the events `set` and `resync`. Of `value`, `text` and `base64` it has one if values were asked for, and else none.'
+            description: 'A configuration key as it appears in lists and in the `set` and `resync` events. If values were requested, one of `value`, `text` and `base64` holds the value.'
             $ref: '#/components/schemas/ConfigItem'
-          description: The keys in the order of their names.
+          description: 'The keys, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
-      description: 'A page of configuration keys, all as they were at one moment.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
+      description: 'A page of configuration keys, read as one consistent snapshot.'
     ConfigRemovedReply:
       required:
         - key
@@ -8420,8 +8713,8 @@ components:
         key:
           minLength: 1
           type: string
-          description: The key that is gone.
-      description: 'Tells that a configuration key is gone; the data of the event `removed`, too.'
+          description: The name of the deleted key.
+      description: Reports that a configuration key was deleted. It is also the data of the `removed` event.
     ConfigReply:
       required:
         - contentType
@@ -8435,31 +8728,31 @@ components:
         key:
           minLength: 1
           type: string
-          description: The key.
+          description: The key's name.
         version:
           type: integer
-          description: Counts from 1 for the key's life.
+          description: The version number. It starts at 1 when the key is created and increases with every write.
           format: int64
         size:
           type: integer
-          description: The body's bytes.
+          description: The size of the value in bytes.
           format: int32
         contentType:
           minLength: 1
           type: string
-          description: What the body is.
+          description: The media type of the value.
         modifiedAt:
           type: string
-          description: When the version was put; for people to read.
+          description: 'When this version was written (wall-clock time, for display).'
           format: date-time
         modifiedBy:
           minLength: 1
           type: string
-          description: 'Who put it: the caller''s name or address.'
+          description: 'The principal that wrote this version, or the client''s IP address if it was not authenticated.'
         comment:
           type: string
-          description: Why; left out if nothing was said.
-      description: A version of a configuration key.
+          description: The comment that was sent with this version. Omitted if there was none.
+      description: The metadata of one version of a configuration key.
     ConversionConflictProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -8470,7 +8763,7 @@ components:
             code:
               const: conversion-conflict
               type: string
-      description: Another holder wants the lock alone.
+      description: Another holder is upgrading the lock.
     ConvertRequest:
       required:
         - leaseId
@@ -8482,9 +8775,9 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to acquire.
+          description: The lease id returned by acquire.
         mode:
-          description: 'Shared, to let others in, or exclusive, to be the only holder.'
+          description: 'The new mode: `exclusive` to upgrade, or `shared` to downgrade.'
           $ref: '#/components/schemas/LockMode'
         waitMs:
           maximum: 600000
@@ -8492,10 +8785,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait for the other holders if you want the lock alone; 0 to be refused at once. Renew your lease meanwhile. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long an upgrade waits for the other holders to release, in milliseconds. With 0 the request fails immediately. Keep renewing your lease while you wait. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
       additionalProperties: false
-      description: Which mode a lock that you hold is to have.
+      description: A request to upgrade or downgrade a lock that you hold.
     CounterListReply:
       required:
         - items
@@ -8505,20 +8798,26 @@ components:
         items:
           type: array
           items:
-            description: A counter.
+            description: The state of a counter.
             $ref: '#/components/schemas/CounterReply'
-          description: The counters in the order of their names.
+          description: 'The counters, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of counters.
     CounterOutOfRangeProblem:
       allOf:
@@ -8529,12 +8828,12 @@ components:
           properties:
             value:
               type: integer
-              description: 'With counter-out-of-range: the counter''s present, unchanged value.'
+              description: 'The counter''s current value, which the request did not change.'
               format: int64
             code:
               const: counter-out-of-range
               type: string
-      description: The counter would leave its range.
+      description: 'The counter is, or would be, outside the requested range.'
     CounterReply:
       required:
         - modifiedAt
@@ -8546,20 +8845,20 @@ components:
         name:
           minLength: 1
           type: string
-          description: Its name.
+          description: The counter's name.
         value:
           type: integer
-          description: Its value.
+          description: 'The current value, a signed 64-bit integer.'
           format: int64
         version:
           type: integer
-          description: Rises with every change; also the ETag.
+          description: A number that increases with every change. It is also the counter's `ETag`.
           format: int64
         modifiedAt:
           type: string
-          description: When it was last changed; for people to read.
+          description: 'When the counter was last changed (wall-clock time, for display).'
           format: date-time
-      description: A counter.
+      description: The state of a counter.
     DaprLockReply:
       required:
         - success
@@ -8567,8 +8866,8 @@ components:
       properties:
         success:
           type: boolean
-          description: 'False if the resource is locked, be it by the same owner.'
-      description: Whether a program of Dapr got a lock.
+          description: 'True if the lock was acquired. False if it is already held, even by the same owner.'
+      description: The result of a Dapr lock request.
     DaprLockRequest:
       required:
         - expiryInSeconds
@@ -8579,22 +8878,23 @@ components:
         resourceId:
           maxLength: 200
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: 'The resource. The store, a colon and this are the name of the lock, and must make one.'
+          description: 'The resource to lock. The lock is named `store:resourceId`, which must be a valid resource name.'
         lockOwner:
           maxLength: 200
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: 'Who locks it. Whoever knows this name can unlock: take a new one for each lock.'
+          description: 'The lock''s owner. The same value is needed to unlock, so use a new unique value for each lock request.'
         expiryInSeconds:
           maximum: 86400
           minimum: 1
           type: integer
-          description: After how many seconds the lock ends by itself.
+          description: The number of seconds after which the lock expires.
           format: int64
       additionalProperties: false
-      description: What a program of Dapr wants to lock.
+      description: A lock request in the format of Dapr's distributed lock API.
     DaprUnlockReply:
       required:
         - status
@@ -8602,9 +8902,9 @@ components:
       properties:
         status:
           type: integer
-          description: '0: it is unlocked. 1: it was not locked. 2: another owner has it.'
+          description: '0: the lock was released. 1: the lock was not held. 2: another owner holds the lock.'
           format: int32
-      description: What became of an unlock.
+      description: The result of a Dapr unlock request.
     DaprUnlockRequest:
       required:
         - lockOwner
@@ -8614,28 +8914,29 @@ components:
         resourceId:
           maxLength: 200
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The resource.
+          description: The resource to unlock.
         lockOwner:
           maxLength: 200
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: Who locked it.
+          description: The `lockOwner` that was sent with the lock request.
       additionalProperties: false
-      description: What a program of Dapr wants to unlock.
+      description: An unlock request in the format of Dapr's distributed lock API.
     DeadLetterEffect:
       enum:
         - continue
         - stop
       type: string
-      description: What a dead letter means for its group.
+      description: 'What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted.'
     DeduplicationScope:
       enum:
         - window
         - until-acked
       type: string
-      description: For how long a deduplication key keeps other messages out.
+      description: 'How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue.'
     DeleteConfigOperation:
       required:
         - key
@@ -8644,18 +8945,18 @@ components:
         key:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The key.
+          description: The key's name.
       additionalProperties: false
-      description: A configuration key that is to go.
+      description: Deletes a configuration key.
     DeliveryEnd:
       enum:
         - leased
         - nacked
         - expired
       type: string
-      description: How a delivery ended.
+      description: 'The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.'
     DeliveryReply:
       required:
         - at
@@ -8664,18 +8965,18 @@ components:
       properties:
         at:
           type: string
-          description: When it began; for people to read.
+          description: 'When the message was delivered (wall-clock time, for display).'
           format: date-time
         ended:
-          description: How it ended.
+          description: 'The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.'
           $ref: '#/components/schemas/DeliveryEnd'
         owner:
           type: string
-          description: Who got the message.
+          description: The `owner` of the consumer that received the message.
         reason:
           type: string
-          description: 'Why it was given back, if that was said.'
-      description: A delivery of a message.
+          description: 'The reason that the consumer sent with its nack, if any.'
+      description: One delivery in a message's history.
     DequeueReply:
       required:
         - messages
@@ -8686,11 +8987,11 @@ components:
           items:
             description: A leased message.
             $ref: '#/components/schemas/MessageReply'
-          description: The messages in their order; empty if there was none in time.
+          description: 'The messages, in delivery order. Empty if no message became available within `waitMs`.'
         paused:
           type: boolean
-          description: 'Only if there was none: whether that is because the queue is paused.'
-      description: Leased messages.
+          description: Whether the queue is paused. Present only if `messages` is empty.
+      description: The messages leased by a dequeue request.
     DequeueRequest:
       type: object
       properties:
@@ -8700,7 +9001,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The most messages to get; fewer come if fewer are there. Default: 1.'
+          description: 'The maximum number of messages to return. The request does not wait for more once one message is available. Default: 1.'
           format: int64
         waitMs:
           maximum: 600000
@@ -8708,7 +9009,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait for a first message; 0 to be answered at once. Default: 0.'
+          description: 'How long to wait if no message is available (long polling), in milliseconds. With 0 the response is immediate. Default: 0.'
           format: int64
         leaseMs:
           maximum: 86400000
@@ -8716,7 +9017,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the messages are hidden from others; those not acknowledged by then come back. Default: 30000.'
+          description: 'How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again. Default: 30000.'
           format: int64
         owner:
           maxLength: 200
@@ -8725,9 +9026,9 @@ components:
           type:
             - 'null'
             - string
-          description: 'Who asks, for people to read; not an identity. The caller''s address if left out. Shown in the history of the messages.'
+          description: 'A label for the consumer, shown in each message''s delivery history. It is not used for authentication. Defaults to the client''s IP address.'
       additionalProperties: false
-      description: How many messages to lease. Every member may be left out.
+      description: A request to receive messages from a queue. All fields are optional.
     DrainingProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -8748,20 +9049,26 @@ components:
         items:
           type: array
           items:
-            description: Who leads and who stands. An election that nobody ever stood in looks like one without a leader.
+            description: The leader and the waiting candidates of an election. An election that was never used is reported as having no leader.
             $ref: '#/components/schemas/ElectionReply'
-          description: The elections in the order of their names.
+          description: 'The elections, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of elections that have a leader.
     ElectionReply:
       required:
@@ -8773,18 +9080,18 @@ components:
         name:
           minLength: 1
           type: string
-          description: The election.
+          description: The election's name.
         leader:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LeaderReply'
-          description: Who leads; null if nobody does.
+          description: 'The current leader, or null if there is none.'
         candidates:
           type: array
           items:
             type: string
-          description: 'The first 100 of those who stand, in the order in which they will lead.'
-      description: Who leads and who stands. An election that nobody ever stood in looks like one without a leader.
+          description: 'The first 100 waiting candidates, in the order in which they will be elected.'
+      description: The leader and the waiting candidates of an election. An election that was never used is reported as having no leader.
     EnqueueOperation:
       required:
         - queue
@@ -8793,11 +9100,11 @@ components:
         queue:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The queue.
+          description: The queue's name.
         body:
-          description: 'A JSON value of any kind, null included, as its sender wrote it.'
+          description: 'Any JSON value, including null, kept exactly as the sender wrote it.'
         priority:
           maximum: 9
           minimum: 0
@@ -8824,6 +9131,7 @@ components:
         deduplicationKey:
           maxLength: 128
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -8841,34 +9149,34 @@ components:
             - 'null'
             - array
           items:
-            description: One message of several.
+            description: A message to enqueue.
             $ref: '#/components/schemas/NewMessage'
       additionalProperties: false
-      description: As the request to put messages into a queue.
+      description: Enqueues one or more messages.
     EnqueueReply:
       type: object
       properties:
         messageId:
           type: string
-          description: 'The message''s id, if the request had one `body`.'
+          description: The message's id. Present if the request had a single `body`.
         messageIds:
           type: array
           items:
             type: string
-          description: 'The messages'' ids in the order of the request, if it had `messages`.'
-      description: The ids of the messages that were put into the queue.
+          description: 'The messages'' ids, in request order. Present if the request had `messages`.'
+      description: The ids of the enqueued messages.
     EnqueueRequest:
       type: object
       properties:
         body:
-          description: 'Any JSON value, null included; at most 256 KiB. It comes out as it went in.'
+          description: 'The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent.'
         priority:
           maximum: 9
           minimum: 0
           type:
             - 'null'
             - integer
-          description: '9 leaves first, 0 last. Default: 0.'
+          description: 'The priority, from 0 to 9. Messages with a higher priority are delivered first. Default: 0.'
           format: int64
         delayMs:
           maximum: 604800000
@@ -8876,7 +9184,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the message is hidden from everybody first. Default: 0.'
+          description: 'How long to delay the first delivery, in milliseconds. Default: 0.'
           format: int64
         ttlMs:
           maximum: 1209600000
@@ -8884,15 +9192,16 @@ components:
           type:
             - 'null'
             - integer
-          description: 'After what time the message is removed, unless it is on lease then; never if left out.'
+          description: 'The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended. If omitted, the message does not expire.'
           format: int64
         deduplicationKey:
           maxLength: 128
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
-          description: 'A message with the key of an earlier one is not put into the queue, within `deduplicationWindowMs` or as long as the earlier one is there; the answer has the earlier one''s id.'
+          description: 'If an earlier message had the same key, this message is dropped and the response has the earlier message''s id. The queue''s `deduplicate` setting determines how long keys are remembered.'
         groupId:
           maxLength: 128
           minLength: 1
@@ -8900,7 +9209,7 @@ components:
           type:
             - 'null'
             - string
-          description: 'Messages of one group are delivered one after the other, in their order; those of different groups side by side.'
+          description: 'The message group. Messages in the same group are delivered one at a time, in order. Different groups are delivered in parallel.'
         messages:
           maxItems: 100
           minItems: 1
@@ -8908,11 +9217,11 @@ components:
             - 'null'
             - array
           items:
-            description: One message of several.
+            description: A message to enqueue.
             $ref: '#/components/schemas/NewMessage'
-          description: 'Several messages instead of one, in the order in which they shall leave; at most 900 KiB together. None of the other members may be given with them.'
+          description: 'A batch of messages, enqueued in this order. The bodies may total at most 900 KiB. Cannot be combined with any other field.'
       additionalProperties: false
-      description: 'One message (`body` and what goes with it), or up to 100 at once, all or nothing (`messages`), which excludes all other members.'
+      description: 'A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field).'
     ExtendReply:
       required:
         - extended
@@ -8921,14 +9230,14 @@ components:
       properties:
         extended:
           type: integer
-          description: How many leases begin anew.
+          description: The number of leases that were extended.
           format: int32
         lost:
           type: array
           items:
             type: string
-          description: The leases that had ended before.
-      description: What an extension did.
+          description: 'The ids of the leases that were not extended, because they had already ended or the message''s `ttlMs` has expired.'
+      description: The result of extending message leases.
     ExtendRequest:
       required:
         - leaseIds
@@ -8939,18 +9248,21 @@ components:
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          description: The leases from the answer to dequeue.
+          description: The lease ids returned by dequeue.
         leaseMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: How long the leases last from now on; as long as they were granted for if left out.
+          description: 'The new lease duration in milliseconds, counted from when you send this request. If omitted, each lease keeps its duration.'
           format: int64
       additionalProperties: false
-      description: Which leases are to last longer.
+      description: A request to extend the leases (visibility timeouts) of messages.
     FenceListReply:
       required:
         - items
@@ -8960,20 +9272,26 @@ components:
         items:
           type: array
           items:
-            description: A fence.
+            description: 'The state of a fence, which records the highest fencing token used with an external resource.'
             $ref: '#/components/schemas/FenceReply'
-          description: The fences in the order of their names.
+          description: 'The fences, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of fences.
     FenceReply:
       required:
@@ -8984,12 +9302,12 @@ components:
         resource:
           minLength: 1
           type: string
-          description: What it is for.
+          description: The name of the resource that the fence protects.
         highest:
           type: integer
-          description: The highest token that ever passed. Lower ones do not pass any more.
+          description: The highest fencing token that has passed the fence. Lower tokens are rejected.
           format: int64
-      description: A fence.
+      description: 'The state of a fence, which records the highest fencing token used with an external resource.'
     ForbiddenHostProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9000,7 +9318,7 @@ components:
             code:
               const: forbidden-host
               type: string
-      description: The service has another name.
+      description: The host name is not allowed.
     ForbiddenOriginProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9011,36 +9329,21 @@ components:
             code:
               const: forbidden-origin
               type: string
-      description: Pages of this site may not ask.
+      description: The origin is not allowed.
     ForbiddenProblem:
       allOf:
-        - description: 'Why a request was not carried out, as RFC 9457 describes it. Every error of the service has this shape.'
-          $ref: '#/components/schemas/Problem'
+        - $ref: '#/components/schemas/Problem'
         - required:
             - code
           type: object
           properties:
             missing:
               type: string
-              description: 'With forbidden: the permission, in the words of the service''s file of principals.'
+              description: 'The missing permission in the syntax of the principals file, such as `use locks/report`.'
             code:
               const: forbidden
               type: string
-      description: The caller lacks a permission.
-    ForgetRequest:
-      required:
-        - records
-      type: object
-      properties:
-        records:
-          maxItems: 1000
-          minItems: 1
-          type: array
-          items:
-            type: string
-          description: 'What `Idempotency-Record` said in the answers: 1 to 1,000.'
-      additionalProperties: false
-      description: 'Which requests under keys are settled, so that nothing need be remembered of them.'
+      description: The client lacks a required permission.
     GenerationReply:
       required:
         - generation
@@ -9052,22 +9355,22 @@ components:
         name:
           minLength: 1
           type: string
-          description: The barrier.
+          description: The barrier's name.
         generation:
           type: integer
-          description: 'Rises with every generation, not always by one.'
+          description: 'The generation number. It increases each time the barrier opens, not always by one.'
           format: int64
         parties:
           type: integer
-          description: How many they are.
+          description: The number of participants that were released.
           format: int64
         participants:
           type: array
           items:
-            description: A participant.
+            description: A participant at a barrier.
             $ref: '#/components/schemas/ParticipantReply'
-          description: 'Who, in the order of their arrival.'
-      description: Participants who go on together; each of them is told the same.
+          description: 'The participants, in arrival order.'
+      description: 'One generation of a barrier: the participants that were released together. Each of them receives the same response.'
     GiveBackRateLimitRequest:
       type: object
       properties:
@@ -9077,10 +9380,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How much of it. Default: 1.'
+          description: 'The number of tokens to give back. Default: 1.'
           format: int64
       additionalProperties: false
-      description: What was taken from a rate limit and not used.
+      description: Tokens that were taken from a rate limit but not used.
     GroupFullProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9101,20 +9404,20 @@ components:
         items:
           type: array
           items:
-            description: Who is there. A group that nobody ever joined looks like one that everybody has left.
+            description: The members of a group. A group that was never used is reported as empty.
             $ref: '#/components/schemas/GroupReply'
-          description: 'The groups in the order of their names, each with its first 100 members.'
+          description: 'The groups, sorted by name, each with its first 100 members.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
       description: A page of groups that have members.
     GroupMemberReply:
       required:
@@ -9128,22 +9431,22 @@ components:
         member:
           minLength: 1
           type: string
-          description: Its name.
+          description: The member's name.
         data:
-          description: What it wants others to see.
+          description: The data that the member publishes.
         weight:
           type: integer
-          description: 'How much of the group''s work it gets, compared with others.'
+          description: 'The member''s share of the partitions, relative to the weights of the other members.'
           format: int32
         joinedAt:
           type: string
-          description: Since when; for people to read.
+          description: 'When the member joined (wall-clock time, for display).'
           format: date-time
         remainingMs:
           type: integer
-          description: About how much is left of its lease.
+          description: 'The approximate time left on the member''s lease, in milliseconds.'
           format: int64
-      description: A member as everybody sees it.
+      description: The publicly visible information about a group member.
     GroupReply:
       required:
         - generation
@@ -9154,48 +9457,18 @@ components:
         name:
           minLength: 1
           type: string
-          description: The group.
+          description: The group's name.
         generation:
           type: integer
-          description: 'Rises with every change of the members, not always by one, and never falls.'
+          description: 'A number that increases with every membership change, not always by one. It never decreases.'
           format: int64
         members:
           type: array
           items:
-            description: A member as everybody sees it.
+            description: The publicly visible information about a group member.
             $ref: '#/components/schemas/GroupMemberReply'
-          description: The members in the order of their names.
-      description: Who is there. A group that nobody ever joined looks like one that everybody has left.
-    HeldLockReply:
-      required:
-        - held
-        - holders
-        - mode
-        - name
-        - queueLength
-      type: object
-      properties:
-        name:
-          minLength: 1
-          type: string
-          description: The lock.
-        held:
-          type: boolean
-          description: 'True: locks that nobody holds are not listed.'
-        mode:
-          description: How it is held.
-          $ref: '#/components/schemas/LockMode'
-        holders:
-          type: array
-          items:
-            description: A holder of a lock.
-            $ref: '#/components/schemas/HolderReply'
-          description: The holders; more than one only in shared mode.
-        queueLength:
-          type: integer
-          description: The number of all waiters.
-          format: int32
-      description: 'A held lock in a list: as it is read by itself, but for those who wait, who are only counted.'
+          description: 'The members, sorted by name.'
+      description: The members of a group. A group that was never used is reported as empty.
     HolderReply:
       required:
         - acquiredAt
@@ -9209,32 +9482,32 @@ components:
         owner:
           minLength: 1
           type: string
-          description: 'Who holds it, as that caller named itself.'
+          description: 'The `owner` that the holder sent, or its IP address.'
         mode:
-          description: Exclusive or shared.
+          description: 'The lock mode: `exclusive` or `shared`.'
           $ref: '#/components/schemas/LockMode'
         fencingToken:
           type: integer
-          description: Its token. Holders that share the lock have the same one if they were granted it in one transaction.
+          description: The holder's fencing token. Shared holders that were granted the lock together have the same token.
           format: int64
         acquiredAt:
           type: string
-          description: Since when; for people to read.
+          description: 'When the lock was granted (wall-clock time, for display).'
           format: date-time
         remainingMs:
           type:
             - 'null'
             - integer
-          description: About how much is left of its lease; null for a holder that took the lock past this service.
+          description: 'The approximate time left on the holder''s lease, in milliseconds. Null for a holder that took the lock directly in ZooKeeper, bypassing this service.'
           format: int64
         metadata:
           type: object
           additionalProperties:
             type: string
-          description: What it wanted others to see.
+          description: The metadata that the holder sent with its request.
         name:
           type: string
-          description: The lock; only where holders of several locks are listed.
+          description: The lock's name. Present only where the holders of several locks are listed together.
       description: A holder of a lock.
     HotReply:
       required:
@@ -9246,25 +9519,25 @@ components:
         by:
           minLength: 1
           type: string
-          description: 'By what they are compared: `waits`, `holds` or `churn`.'
+          description: 'The measure by which the items are ranked: `waits`, `holds` or `churn`.'
         windowMs:
           type: integer
-          description: How long what callers did counts.
+          description: 'The length of the recent period that the statistics cover, in milliseconds.'
           format: int64
         items:
           type: array
           items:
-            description: What callers did with one resource.
+            description: The usage statistics of one resource.
             $ref: '#/components/schemas/HotResourceReply'
-          description: Those that had most come first.
-      description: The resources that callers of one instance wanted most.
+          description: 'The resources, highest first.'
+      description: The most contended resources on one instance.
     HotResourceReply:
       required:
         - grants
         - heldMs
         - kind
         - name
-        - refusals
+        - rejections
         - waitedMs
         - waits
       type: object
@@ -9272,32 +9545,32 @@ components:
         kind:
           minLength: 1
           type: string
-          description: 'As in its route: `locks`, `elections`, `semaphores` or `once`.'
+          description: 'The kind of resource: `locks`, `elections`, `semaphores` or `once`.'
         name:
           minLength: 1
           type: string
-          description: Its name.
+          description: The resource's name.
         grants:
           type: integer
-          description: Leases that were granted.
+          description: The number of leases granted.
           format: int64
-        refusals:
+        rejections:
           type: integer
-          description: Requests that were told that it is taken.
+          description: The number of requests rejected because the resource was unavailable.
           format: int64
         waits:
           type: integer
-          description: 'Requests that waited in the queue, whatever became of them.'
+          description: 'The number of requests that had to wait, whether or not they succeeded.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How long they did, all together.'
+          description: 'The total time that requests waited, in milliseconds.'
           format: int64
         heldMs:
           type: integer
-          description: 'How long leases were held, all together; those that are held now count, too.'
+          description: 'The total time that leases were held, in milliseconds, including leases that are still held.'
           format: int64
-      description: What callers did with one resource.
+      description: The usage statistics of one resource.
     IdempotencyInProgressProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9308,7 +9581,7 @@ components:
             code:
               const: idempotency-in-progress
               type: string
-      description: The first request with this key is still being served.
+      description: A request with this idempotency key is in progress.
     IdempotencyMismatchProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9319,7 +9592,7 @@ components:
             code:
               const: idempotency-mismatch
               type: string
-      description: The key was used for another request.
+      description: The idempotency key was used for a different request.
     InUseProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9330,7 +9603,7 @@ components:
             code:
               const: in-use
               type: string
-      description: Somebody uses it.
+      description: The semaphore is in use.
     IncrementOperation:
       required:
         - counter
@@ -9339,9 +9612,9 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The counter.
+          description: The counter's name.
         by:
           type:
             - 'null'
@@ -9365,7 +9638,7 @@ components:
           description: ' Default: 0.'
           format: int64
       additionalProperties: false
-      description: As the request to add to a counter.
+      description: Increments a counter.
     IncrementReply:
       required:
         - name
@@ -9376,16 +9649,16 @@ components:
         name:
           minLength: 1
           type: string
-          description: The counter.
+          description: The counter's name.
         value:
           type: integer
-          description: The value after it.
+          description: The value after the increment.
           format: int64
         previous:
           type: integer
-          description: The value before it.
+          description: The value before the increment.
           format: int64
-      description: What an increment did.
+      description: The result of an increment.
     IncrementRequest:
       type: object
       properties:
@@ -9393,28 +9666,28 @@ components:
           type:
             - 'null'
             - integer
-          description: 'What to add; may be negative or zero. `by: n` reserves the block `previous + 1` to `value`. Default: 1.'
+          description: 'The amount to add; it may be negative or zero. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. Default: 1.'
           format: int64
         min:
           type:
             - 'null'
             - integer
-          description: The smallest value that the counter may get; that of 64 bits if left out.
+          description: 'The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.'
           format: int64
         max:
           type:
             - 'null'
             - integer
-          description: The largest value that the counter may get; that of 64 bits if left out.
+          description: 'The highest allowed result. If omitted, the maximum of a signed 64-bit integer.'
           format: int64
         initial:
           type:
             - 'null'
             - integer
-          description: 'The value before the first increment of a counter that does not exist. Default: 0.'
+          description: 'The value to start from if the counter does not exist yet. Default: 0.'
           format: int64
       additionalProperties: false
-      description: What to add to a counter. Every member may be left out.
+      description: A request to increment a counter. All fields are optional.
     InternalErrorProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9425,7 +9698,7 @@ components:
             code:
               const: internal-error
               type: string
-      description: The service failed.
+      description: Internal server error.
     InvalidRequestProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9445,18 +9718,18 @@ components:
         member:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: 'Who joins: one process at a time, which keeps its name when it restarts.'
+          description: 'The member''s name. Give each process its own name, and keep the name across restarts.'
         data:
-          description: 'What everybody sees of the member, its address for instance: any JSON value of at most 4 KiB.'
+          description: 'Data to publish to readers of the group, such as the member''s address: any JSON value of at most 4 KiB.'
         weight:
           maximum: 1000
           minimum: 1
           type:
             - 'null'
             - integer
-          description: 'How much of the group''s work the member gets, compared with others. Default: 1.'
+          description: 'The member''s share of the partitions, relative to the weights of the other members. Default: 1.'
           format: int32
         ttlMs:
           maximum: 86400000
@@ -9464,10 +9737,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
       additionalProperties: false
-      description: Who joins a group.
+      description: A request to join a group.
     LeaderReply:
       required:
         - candidate
@@ -9480,24 +9753,24 @@ components:
         candidate:
           minLength: 1
           type: string
-          description: Who leads.
+          description: The leader's candidate name.
         value:
-          description: What it wants others to see.
+          description: The value that the leader publishes.
         term:
           type: integer
-          description: Rises with every leader; also its fencing token.
+          description: 'The leader''s term, which is also its fencing token. Each new leader has a higher term.'
           format: int64
         electedAt:
           type: string
-          description: Since when; for people to read.
+          description: 'When the leader was elected (wall-clock time, for display).'
           format: date-time
         remainingMs:
           type:
             - 'null'
             - integer
-          description: About how much is left of its lease; null for a leader that was elected past this service.
+          description: 'The approximate time left on the leader''s lease, in milliseconds. Null for a leader that was elected directly in ZooKeeper, bypassing this service.'
           format: int64
-      description: A leader as everybody sees it.
+      description: The publicly visible information about a leader.
     LeadershipReply:
       required:
         - acquiredAt
@@ -9515,42 +9788,42 @@ components:
         name:
           minLength: 1
           type: string
-          description: The election.
+          description: The election's name.
         candidate:
           minLength: 1
           type: string
-          description: Who leads.
+          description: The leader's candidate name.
         value:
-          description: What everybody sees of it.
+          description: The value that the leader publishes.
         term:
           type: integer
-          description: Rises with every leader. Whoever takes commands from leaders refuses those of an older term.
+          description: 'The leader''s term. Each new leader has a higher term, so a recipient of the leader''s commands can reject those of an earlier leader.'
           format: int64
         leaseId:
           minLength: 1
           type: string
-          description: 'The secret that renews the lease, changes the value and resigns. Nobody else is shown it.'
+          description: 'The lease id, needed to renew, proclaim and resign. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: The term under the name that it has in all leases.
+          description: 'The same number as `term`, under the name that all other leases use.'
           format: int64
         ttlMs:
           type: integer
-          description: 'The lease ends this long after the request was sent that granted or last renewed it, plus `waitedMs`.'
+          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request that granted or last renewed it.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How much of the request''s duration was waiting, rounded down; 0 for everything but a campaign.'
+          description: 'How long the request waited before the election, in milliseconds, rounded down. Always 0 for renew and proclaim.'
           format: int64
         acquiredAt:
           type: string
-          description: 'When the candidate was elected; for people to read, never for safety.'
+          description: 'When the candidate was elected (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'When the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
-      description: A leader's lease.
+      description: The lease of an election's leader.
     LeaseLostProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9578,39 +9851,39 @@ components:
         name:
           minLength: 1
           type: string
-          description: The lock.
+          description: The lock's name.
         leaseId:
           minLength: 1
           type: string
-          description: The secret that renews and releases the lease. Nobody else is shown it.
+          description: 'The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: 'Rises with every exclusive grant of the lock: hand it to what the lock protects, to refuse older ones. Holders that share the lock have the same token if they were granted it in one transaction.'
+          description: 'Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.'
           format: int64
         mode:
-          description: Exclusive or shared.
+          description: 'The lock mode: `exclusive` or `shared`.'
           $ref: '#/components/schemas/LockMode'
         owner:
           minLength: 1
           type: string
-          description: 'As given, or the caller''s address.'
+          description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
         ttlMs:
           type: integer
-          description: 'The lease ends this long after the request was sent, plus `waitedMs`.'
+          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How much of the request''s duration was waiting, rounded down; 0 for a renewal.'
+          description: 'How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.'
           format: int64
         acquiredAt:
           type: string
-          description: 'When the lock was granted; for people to read, never for safety.'
+          description: 'When the lock was granted (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'When the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
-      description: 'A lease on a lock, granted or renewed.'
+      description: A granted or renewed lease on a lock.
     LeaseStateReply:
       required:
         - acquiredAt
@@ -9626,56 +9899,56 @@ components:
         kind:
           minLength: 1
           type: string
-          description: 'What is leased: `lock`, `multilock` for several at once, `election` for leadership, `semaphore` for permits, `group` for a member''s place, or `once` for the turn to compute a value.'
+          description: 'What the lease is for: `lock`, `multilock` (several locks), `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value).'
         names:
           type: array
           items:
             type: string
-          description: The names of what is leased.
+          description: The names of the leased resources.
         owner:
           minLength: 1
           type: string
-          description: 'As given, or the caller''s address.'
+          description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
         mode:
-          description: 'How the lock is shared; not of a multilock, where each has its own, nor of permits.'
+          description: 'The lock mode. Omitted for semaphores, and for multi-locks, where each entry of `locks` has its own mode.'
           $ref: '#/components/schemas/LockMode'
         fencingToken:
           type: integer
-          description: Its token.
+          description: The lease's fencing token.
           format: int64
         remainingMs:
           type: integer
-          description: 'About how much is left of it; for people to read, never for safety.'
+          description: 'The approximate time left on the lease, in milliseconds. For display only; use the TTL from your last renewal to decide when to stop work.'
           format: int64
         ttlMs:
           type: integer
-          description: How long a renewal makes it last if it names no other time.
+          description: 'The lease''s time to live in milliseconds, which a renewal uses if it omits `ttlMs`.'
           format: int64
         acquiredAt:
           type: string
-          description: Since when; for people to read.
+          description: 'When the lease was granted (wall-clock time, for display).'
           format: date-time
         metadata:
           type: object
           additionalProperties:
             type: string
-          description: What the owner wanted others to see.
+          description: The metadata that the holder sent with its request.
         locks:
           type: array
           items:
-            description: A lock that is held together with others.
+            description: One lock of a multi-lock lease.
             $ref: '#/components/schemas/LeasedLock'
-          description: 'The locks of a multilock, in the order of their names.'
+          description: 'For a multi-lock: its locks, sorted by name.'
         permits:
           type: integer
-          description: How many permits it is for.
+          description: 'For a semaphore: the number of permits held.'
           format: int32
         members:
           type: array
           items:
             type: string
-          description: 'Of a pool: which members it is for.'
-      description: A lease that lasts.
+          description: 'For a pool: the pool members held.'
+      description: The state of an active lease.
     LeasedLock:
       required:
         - fencingToken
@@ -9686,15 +9959,15 @@ components:
         name:
           minLength: 1
           type: string
-          description: The lock.
+          description: The lock's name.
         mode:
-          description: Exclusive or shared.
+          description: 'The lock mode: `exclusive` or `shared`.'
           $ref: '#/components/schemas/LockMode'
         fencingToken:
           type: integer
-          description: 'Rises with every exclusive grant of the lock: hand it to what the lock protects, to refuse older ones. Holders that share the lock have the same token if they were granted it in one transaction.'
+          description: 'Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.'
           format: int64
-      description: A lock that is held together with others.
+      description: One lock of a multi-lock lease.
     LimitMismatchProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9704,12 +9977,51 @@ components:
           properties:
             limit:
               type: integer
-              description: 'With limit-mismatch: the one in force.'
+              description: The value that is in effect.
               format: int64
             code:
               const: limit-mismatch
               type: string
-      description: Others use the same under another limit than the request names.
+      description: 'The request''s limit, number of parties or number of partitions differs from the value that is in effect.'
+    ListedLockReply:
+      required:
+        - held
+        - holders
+        - mode
+        - name
+        - queueLength
+      type: object
+      properties:
+        name:
+          minLength: 1
+          type: string
+          description: The lock's name.
+        held:
+          type: boolean
+          description: False if the lock has no holder but is in its lock delay or minimum hold.
+        mode:
+          oneOf:
+            - type: 'null'
+            - $ref: '#/components/schemas/LockMode'
+          description: 'The mode in which the lock is held, or null if it has no holder.'
+        holders:
+          type: array
+          items:
+            description: A holder of a lock.
+            $ref: '#/components/schemas/HolderReply'
+          description: The holders; more than one only in shared mode.
+        queueLength:
+          type: integer
+          description: The total number of waiters.
+          format: int32
+        lockDelayRemainingMs:
+          type: integer
+          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.'
+          format: int64
+        lastOwner:
+          type: string
+          description: 'The owner that released the lock, if the lock is unavailable because that owner''s `minHoldMs` has not elapsed. Otherwise omitted.'
+      description: 'A lock in a list. It has the same fields as a single lock, except that waiters are only counted.'
     LoadRequest:
       type: object
       properties:
@@ -9719,7 +10031,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long the loader may take without a renewal. It counts that from the moment it sent this request, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The time to live of your lease if you become the loader, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
         waitMs:
           maximum: 600000
@@ -9727,7 +10039,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait while another one computes the value; 0 to be refused at once. Default: 10000.'
+          description: 'How long to wait while another client computes the value, in milliseconds. With 0 the request fails immediately in that case. Default: 10000.'
           format: int64
         owner:
           maxLength: 200
@@ -9736,19 +10048,20 @@ components:
           type:
             - 'null'
             - string
-          description: 'Who asks, for people to read; not an identity. The caller''s address if left out.'
+          description: 'A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client''s IP address.'
         metadata:
           type:
             - 'null'
             - object
           additionalProperties:
             type: string
-          description: 'Texts that everybody may see who looks up the loader''s lease; at most 4 KiB together, as JSON.'
+          description: String key-value pairs that are returned when the loader's lease is looked up. At most 4 KiB as JSON.
       additionalProperties: false
-      description: How to get a value that one computes for all. Every member may be left out.
+      description: A request for a value that one client computes while the others wait (single flight). All fields are optional.
     LockHeldProblem:
       allOf:
-        - $ref: '#/components/schemas/Problem'
+        - description: An error response in the problem details format of RFC 9457. Every error from the service has this shape.
+          $ref: '#/components/schemas/Problem'
         - required:
             - code
           type: object
@@ -9758,20 +10071,20 @@ components:
               items:
                 description: A holder of a lock.
                 $ref: '#/components/schemas/HolderReply'
-              description: 'With lock-held: who holds the lock, or those of several locks that are not free; then each with its lock''s name.'
+              description: 'The current holders. For a multi-lock request, the holders of all unavailable locks, each with the lock''s `name`.'
             queueLength:
               type: integer
-              description: 'With lock-held: how many wait for the lock, or for those of several that are not free.'
+              description: 'The number of waiters. For a multi-lock request, the total for all unavailable locks.'
               format: int32
             deadlock:
               type: array
               items:
                 type: string
-              description: 'With lock-held: owners who wait for each other, you first and last, if you have waited in a deadlock. Waiting again does not help: release what you hold. Owners are told apart by their names: give each process its own.'
+              description: 'Present if the request waited in a deadlock: the cycle of owners, starting and ending with yours. Retrying will not help until you release the locks that you hold. Detection relies on `owner`, so give each process a unique one.'
             code:
               const: lock-held
               type: string
-      description: 'The lock is not free, with everything a caller needs to decide whether to try again.'
+      description: 'The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry.'
     LockListReply:
       required:
         - items
@@ -9781,27 +10094,33 @@ components:
         items:
           type: array
           items:
-            description: 'A held lock in a list: as it is read by itself, but for those who wait, who are only counted.'
-            $ref: '#/components/schemas/HeldLockReply'
-          description: The locks in the order of their names.
+            description: 'A lock in a list. It has the same fields as a single lock, except that waiters are only counted.'
+            $ref: '#/components/schemas/ListedLockReply'
+          description: 'The locks, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
-      description: A page of held locks.
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
+      description: 'A page of locks that are held, or in their lock delay or minimum hold.'
     LockMode:
       enum:
         - exclusive
         - shared
       type: string
-      description: How a lock is shared; `"exclusive"` or `"shared"` in JSON.
+      description: 'The mode of a lock: `exclusive` or `shared`.'
     LockReply:
       required:
         - held
@@ -9815,15 +10134,15 @@ components:
         name:
           minLength: 1
           type: string
-          description: The lock.
+          description: The lock's name.
         held:
           type: boolean
-          description: Whether anybody holds it.
+          description: Whether the lock has at least one holder.
         mode:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LockMode'
-          description: How it is held; null while it is free.
+          description: 'The mode in which the lock is held, or null if it has no holder.'
         holders:
           type: array
           items:
@@ -9833,21 +10152,21 @@ components:
         waiters:
           type: array
           items:
-            description: A waiter for a lock.
+            description: A client that is waiting for a lock.
             $ref: '#/components/schemas/WaiterReply'
           description: The first 100 waiters in the order in which they will be served.
         queueLength:
           type: integer
-          description: The number of all waiters.
+          description: The total number of waiters.
           format: int32
         lockDelayRemainingMs:
           type: integer
-          description: 'About how much is left of the lock delay, or of `minHoldMs` after a release. Nobody gets the lock meanwhile. Left out if there is neither.'
+          description: 'The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.'
           format: int64
         lastOwner:
           type: string
-          description: Who released the lock before its `minHoldMs` was over; left out if that is not why it is closed.
-      description: Who holds a lock and who waits for it. A lock that nobody ever used looks like one that is free.
+          description: 'The owner that released the lock, if the lock is unavailable because that owner''s `minHoldMs` has not elapsed. Otherwise omitted.'
+      description: The holders and waiters of a lock. A lock that was never used is reported as free.
     LockToAcquire:
       required:
         - name
@@ -9856,16 +10175,16 @@ components:
         name:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The lock.
+          description: The lock's name.
         mode:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LockMode'
-          description: 'One exclusive holder, or any number of shared ones. Default: exclusive.'
+          description: '`exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive.'
       additionalProperties: false
-      description: One of several locks.
+      description: One lock in a multi-lock request.
     MemberLeaseReply:
       required:
         - acquiredAt
@@ -9882,40 +10201,40 @@ components:
         name:
           minLength: 1
           type: string
-          description: The group.
+          description: The group's name.
         member:
           minLength: 1
           type: string
-          description: Who joined.
+          description: The member's name.
         generation:
           type: integer
-          description: 'The group''s: rises with every change of its members.'
+          description: 'The group''s generation, which increases with every membership change.'
           format: int64
         leaseId:
           minLength: 1
           type: string
-          description: 'The secret that renews the lease, asks for work and leaves. Nobody else is shown it.'
+          description: 'The lease id, needed to renew, request an assignment and leave. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: Rises with everybody who joins. What a member does with its work has tokens of its own.
+          description: 'A number that increases with every join. To protect work on a partition, use that partition''s own fencing token instead.'
           format: int64
         ttlMs:
           type: integer
-          description: 'The lease ends this long after the request was sent that granted or last renewed it, plus `waitedMs`.'
+          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request that granted or last renewed it.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How much of the request''s duration was waiting, rounded down; 0 for a renewal.'
+          description: 'How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.'
           format: int64
         acquiredAt:
           type: string
-          description: 'When the member joined; for people to read, never for safety.'
+          description: 'When the member joined (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'When the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
-      description: A member's lease.
+      description: The lease of a group member.
     MessageLeasedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9926,7 +10245,7 @@ components:
             code:
               const: message-leased
               type: string
-      description: A consumer has the message.
+      description: The message is leased.
     MessageNotFoundProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -9937,7 +10256,7 @@ components:
             code:
               const: message-not-found
               type: string
-      description: There is no such message.
+      description: The message was not found.
     MessageReply:
       required:
         - body
@@ -9952,29 +10271,33 @@ components:
         messageId:
           minLength: 1
           type: string
-          description: 'Its id, the same at every delivery.'
+          description: 'The message''s id, which is the same in every delivery.'
         leaseId:
           minLength: 1
           type: string
-          description: The secret that acknowledges this delivery.
+          description: 'The lease id of this delivery, needed to ack, nack or extend it. It is like a receipt handle in SQS; keep it secret.'
         body:
-          description: The body as it was sent.
+          description: 'The body, exactly as it was enqueued.'
         priority:
           type: integer
-          description: 'Its priority, 9 the highest.'
+          description: 'The message''s priority, from 0 (lowest) to 9 (highest).'
           format: int32
         deliveryCount:
           type: integer
-          description: 1 at the first delivery.
+          description: 'The number of times that the message has been delivered, including this delivery.'
           format: int32
         enqueuedAt:
           type: string
-          description: When it was put into the queue; for people to read.
+          description: 'When the message was enqueued (wall-clock time, for display).'
           format: date-time
         leaseMs:
           type: integer
-          description: How long it is hidden from others.
+          description: 'How long the message is hidden from other consumers (the visibility timeout), in milliseconds.'
           format: int64
+        scheduledAt:
+          type: string
+          description: The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
+          format: date-time
       description: A leased message.
     MultiAcquireRequest:
       required:
@@ -9986,16 +10309,16 @@ components:
           minItems: 1
           type: array
           items:
-            description: One of several locks.
+            description: One lock in a multi-lock request.
             $ref: '#/components/schemas/LockToAcquire'
-          description: 'The locks, each once. Their order means nothing.'
+          description: 'The locks to acquire, without duplicates. The order does not matter.'
         ttlMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: 'How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.'
+          description: 'The lease''s time to live, in milliseconds. Unless you renew it, the lease is valid for the response''s `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.'
           format: int64
         waitMs:
           maximum: 600000
@@ -10003,7 +10326,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait in the queues if not all locks are free; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.'
+          description: 'How long to wait if any of the locks is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.'
           format: int64
         lockDelayMs:
           maximum: 600000
@@ -10011,7 +10334,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'For how long nobody gets the locks if the lease ends otherwise than by its release: when it expires or is force-released. Default: 0.'
+          description: 'How long the locks stay unavailable after this lease expires or is force-released, in milliseconds. It does not apply after a normal release. Default: 0.'
           format: int64
         owner:
           maxLength: 200
@@ -10020,16 +10343,16 @@ components:
           type:
             - 'null'
             - string
-          description: 'Who asks, for people to read; not an identity. The caller''s address if left out.'
+          description: 'A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client''s IP address.'
         metadata:
           type:
             - 'null'
             - object
           additionalProperties:
             type: string
-          description: 'Texts that everybody may see who reads one of the locks; at most 4 KiB together, as JSON.'
+          description: String key-value pairs that are visible to every client that can read one of the locks. At most 4 KiB as JSON.
       additionalProperties: false
-      description: 'What an acquisition of several locks asks for: all of them or none.'
+      description: 'A request to acquire several locks atomically: either all are granted or none.'
     MultiLeaseReply:
       required:
         - acquiredAt
@@ -10045,38 +10368,38 @@ components:
         locks:
           type: array
           items:
-            description: A lock that is held together with others.
+            description: One lock of a multi-lock lease.
             $ref: '#/components/schemas/LeasedLock'
-          description: The locks in the order of their names.
+          description: 'The locks, sorted by name.'
         leaseId:
           minLength: 1
           type: string
-          description: The secret that renews and releases the lease. Nobody else is shown it.
+          description: 'The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: 'The token of all the locks, which were granted in one transaction.'
+          description: 'The fencing token. It is the same for all the locks, because they were granted in one transaction.'
           format: int64
         owner:
           minLength: 1
           type: string
-          description: 'As given, or the caller''s address.'
+          description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
         ttlMs:
           type: integer
-          description: 'The lease ends this long after the request was sent, plus `waitedMs`.'
+          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How much of the request''s duration was waiting, rounded down; 0 for a renewal.'
+          description: 'How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.'
           format: int64
         acquiredAt:
           type: string
-          description: 'When the locks were granted; for people to read, never for safety.'
+          description: 'When the locks were granted (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'When the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
-      description: 'One lease on several locks, granted or renewed.'
+      description: A granted or renewed lease on several locks.
     NackReply:
       required:
         - lost
@@ -10085,14 +10408,14 @@ components:
       properties:
         nacked:
           type: integer
-          description: 'How many messages went back to their places, or became dead letters.'
+          description: The number of messages that were requeued or dead-lettered.
           format: int32
         lost:
           type: array
           items:
             type: string
-          description: The leases that had ended before.
-      description: What giving back did.
+          description: The ids of the leases that had already ended.
+      description: The result of returning messages to the queue.
     NackRequest:
       required:
         - leaseIds
@@ -10103,24 +10426,27 @@ components:
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          description: The leases from the answer to dequeue.
+          description: The lease ids returned by dequeue.
         delayMs:
           maximum: 604800000
           minimum: 0
           type:
             - 'null'
             - integer
-          description: How long the messages stay hidden from everybody; 0 if they are ready again at once. What the queue's `backoffMs` says if left out.
+          description: 'How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue''s backoff applies.'
           format: int64
         reason:
           maxLength: 1000
           type:
             - 'null'
             - string
-          description: 'Why, for people to read. It stays with the messages, also with dead letters.'
+          description: 'Why processing failed. The reason is stored in each message''s delivery history, which dead letters keep.'
       additionalProperties: false
-      description: Which deliveries could not be processed.
+      description: A request to return messages that could not be processed (a negative acknowledgement).
     NameTakenProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10131,14 +10457,14 @@ components:
             code:
               const: name-taken
               type: string
-      description: The name is another principal's.
+      description: The name is used by another principal.
     NewMessage:
       required:
         - body
       type: object
       properties:
         body:
-          description: 'Any JSON value, null included; at most 256 KiB. It comes out as it went in.'
+          description: 'The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent.'
         priority:
           maximum: 9
           minimum: 0
@@ -10165,6 +10491,7 @@ components:
         deduplicationKey:
           maxLength: 128
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
@@ -10176,7 +10503,7 @@ components:
             - 'null'
             - string
       additionalProperties: false
-      description: One message of several.
+      description: A message to enqueue.
     NoPermitsProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10186,26 +10513,26 @@ components:
           properties:
             limit:
               type: integer
-              description: 'With no-permits: how many permits there are.'
+              description: The total number of permits.
               format: int32
             available:
               type: integer
-              description: 'With no-permits: how many of them nobody holds.'
+              description: The number of permits that are not held.
               format: int32
             holders:
               type: array
               items:
                 description: A holder of permits.
                 $ref: '#/components/schemas/PermitHolderReply'
-              description: 'With no-permits: who holds the others.'
+              description: The current holders.
             queueLength:
               type: integer
-              description: 'With no-permits: how many wait.'
+              description: The number of waiters.
               format: int32
             code:
               const: no-permits
               type: string
-      description: 'There are not enough free permits, with everything a caller needs to decide whether to try again.'
+      description: 'Too few permits are available. The fields describe the semaphore''s holders and waiters, to help you decide whether to retry.'
     NotElectedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10217,11 +10544,11 @@ components:
               oneOf:
                 - type: 'null'
                 - $ref: '#/components/schemas/LeaderReply'
-              description: 'With not-elected: who leads; null if nobody did at that moment.'
+              description: 'The current leader, or null if there was none at that moment.'
             code:
               const: not-elected
               type: string
-      description: 'The candidate was not elected. It never led, and stands no longer.'
+      description: The candidate was not elected. It never became the leader and is no longer waiting.
     NotFoundProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10232,7 +10559,7 @@ components:
             code:
               const: not-found
               type: string
-      description: There is nothing here.
+      description: Not found.
     NotLoadedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10243,7 +10570,7 @@ components:
             code:
               const: not-loaded
               type: string
-      description: The value is not there yet.
+      description: The value is still being computed.
     OnceReply:
       required:
         - key
@@ -10255,47 +10582,47 @@ components:
           type: string
           description: The value's key.
         role:
-          description: '`reader`: here is the value. `loader`: you, and nobody else, are to compute it, and publish it with `PUT`.'
+          description: '`reader`: the response contains the value. `loader`: you alone must compute the value and publish it with `PUT`.'
           $ref: '#/components/schemas/OnceRole'
         value:
           description: 'For a reader: the value.'
         ageMs:
           type: integer
-          description: 'For a reader: how long ago it was published.'
+          description: 'For a reader: the time since the value was published, in milliseconds.'
           format: int64
         leaseId:
           type: string
-          description: 'For a loader: the secret that publishes the value, renews the lease and gives it back.'
+          description: 'For a loader: the lease id, needed to publish the value and to renew or release the lease. Keep it secret.'
         fencingToken:
           type: integer
-          description: 'For a loader: rises with every loader.'
+          description: 'For a loader: the fencing token. Each new loader has a higher one.'
           format: int64
         owner:
           type: string
-          description: 'For a loader: as given, or its address.'
+          description: 'For a loader: the `owner` sent with the request, or the client''s IP address.'
         ttlMs:
           type: integer
-          description: 'For a loader: the lease ends this long after the request was sent, plus `waitedMs`.'
+          description: 'For a loader: the lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.'
           format: int64
         waitedMs:
           type: integer
-          description: 'For a loader: how much of the request''s duration was waiting, rounded down.'
+          description: 'For a loader: how long the request waited before the grant, in milliseconds, rounded down.'
           format: int64
         acquiredAt:
           type: string
-          description: 'For a loader: since when it is one; for people to read, never for safety.'
+          description: 'For a loader: when the lease was granted (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'For a loader: when the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'For a loader: when the lease expires unless it is renewed. This is the server''s wall-clock time, for display only.'
           format: date-time
-      description: 'The value, or the task to compute it. Members that the role has not are left out.'
+      description: 'Either the cached value or a lease to compute it, depending on `role`. Fields that do not apply to the role are omitted.'
     OnceRole:
       enum:
         - reader
         - loader
       type: string
-      description: What a caller is who wants a value.
+      description: The role of a client that requested a single-flight value.
     OutcomeUnknownProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10316,10 +10643,10 @@ components:
         participant:
           minLength: 1
           type: string
-          description: The name.
+          description: The participant's name.
         data:
-          description: What it wants the others to see; null if it brought nothing.
-      description: A participant.
+          description: 'The data that the participant sent, or null if it sent none.'
+      description: A participant at a barrier.
     PassOperation:
       required:
         - fencingToken
@@ -10329,25 +10656,27 @@ components:
         resource:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The resource.
+          description: The name of the resource that the fence protects.
         fencingToken:
+          minimum: 0
           type: integer
           format: int64
       additionalProperties: false
-      description: As the request to pass a fence.
+      description: Checks a fencing token against a fence. The transaction fails if the token is stale.
     PassRequest:
       required:
         - fencingToken
       type: object
       properties:
         fencingToken:
+          minimum: 0
           type: integer
-          description: The fencing token of the caller's lease.
+          description: The fencing token of your lease.
           format: int64
       additionalProperties: false
-      description: Who wants to write to a resource.
+      description: A request to check a fencing token against a fence before writing to the resource that it protects.
     PermitHolderReply:
       required:
         - acquiredAt
@@ -10361,33 +10690,33 @@ components:
         owner:
           minLength: 1
           type: string
-          description: 'Who holds them, as that caller named itself.'
+          description: 'The `owner` that the holder sent, or its IP address.'
         permits:
           type: integer
-          description: How many.
+          description: The number of permits held.
           format: int32
         members:
           type: array
           items:
             type: string
-          description: 'Of a pool: which members. Left out otherwise.'
+          description: 'For a pool: the members held. Otherwise omitted.'
         fencingToken:
           type: integer
-          description: Its token.
+          description: The holder's fencing token.
           format: int64
         acquiredAt:
           type: string
-          description: Since when; for people to read.
+          description: 'When the permits were granted (wall-clock time, for display).'
           format: date-time
         remainingMs:
           type: integer
-          description: About how much is left of its lease.
+          description: 'The approximate time left on the holder''s lease, in milliseconds.'
           format: int64
         metadata:
           type: object
           additionalProperties:
             type: string
-          description: What it wanted others to see.
+          description: The metadata that the holder sent with its request.
       description: A holder of permits.
     PermitLeaseReply:
       required:
@@ -10405,45 +10734,45 @@ components:
         name:
           minLength: 1
           type: string
-          description: The semaphore.
+          description: The semaphore's name.
         permits:
           type: integer
-          description: How many permits it is for.
+          description: The number of permits held.
           format: int32
         members:
           type: array
           items:
             type: string
-          description: 'Of a pool: which members are yours alone for as long as the lease lasts. Left out otherwise.'
+          description: 'For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted.'
         leaseId:
           minLength: 1
           type: string
-          description: The secret that renews and releases the lease. Nobody else is shown it.
+          description: 'The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.'
         fencingToken:
           type: integer
-          description: 'Rises with every grant of one member of a pool: hand it to that member, to refuse older ones. Holders of the permits of other semaphores may have the same one.'
+          description: 'The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain semaphore, several holders can have the same token.'
           format: int64
         owner:
           minLength: 1
           type: string
-          description: 'As given, or the caller''s address.'
+          description: 'The `owner` sent with the request, or the client''s IP address if none was sent.'
         ttlMs:
           type: integer
-          description: 'The lease ends this long after the request was sent, plus `waitedMs`.'
+          description: 'The lease''s time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.'
           format: int64
         waitedMs:
           type: integer
-          description: 'How much of the request''s duration was waiting, rounded down; 0 for a renewal.'
+          description: 'How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.'
           format: int64
         acquiredAt:
           type: string
-          description: 'When the permits were granted; for people to read, never for safety.'
+          description: 'When the permits were granted (wall-clock time, for display).'
           format: date-time
         expiresAt:
           type: string
-          description: 'When the lease ends if it is not renewed; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
-      description: 'A lease on permits, granted or renewed.'
+      description: A granted or renewed lease on permits of a semaphore.
     PermitWaiterReply:
       required:
         - owner
@@ -10454,21 +10783,21 @@ components:
       properties:
         position:
           type: integer
-          description: 'Its place in the queue, from 1.'
+          description: 'The waiter''s queue position, starting at 1.'
           format: int32
         owner:
           minLength: 1
           type: string
-          description: 'Who waits, as that caller named itself.'
+          description: 'The `owner` that the waiter sent, or its IP address.'
         permits:
           type: integer
-          description: How many it wants.
+          description: The number of permits requested.
           format: int32
         waitingMs:
           type: integer
-          description: About how long it has been waiting.
+          description: 'The approximate time that the waiter has been waiting, in milliseconds.'
           format: int64
-      description: A waiter for permits.
+      description: A client that is waiting for permits.
     PreconditionFailedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10479,7 +10808,7 @@ components:
             code:
               const: precondition-failed
               type: string
-      description: The precondition does not hold.
+      description: Precondition failed.
     ProbeReply:
       required:
         - status
@@ -10488,8 +10817,8 @@ components:
         status:
           minLength: 1
           type: string
-          description: '`live` or `ready`.'
-      description: The answer of a health probe that succeeds.
+          description: '`live`, `ready`, or `disk-full` if the instance serves requests but rejects new data.'
+      description: The response of a successful health probe.
     Problem:
       required:
         - code
@@ -10503,11 +10832,11 @@ components:
         type:
           minLength: 1
           type: string
-          description: 'Where the service says what this kind of problem means and what to do: `/problems/` and the code.'
+          description: 'The path at which the service explains this error and how to handle it: `/problems/` followed by the code.'
         title:
           minLength: 1
           type: string
-          description: 'The kind of problem in a few words, always the same for one code.'
+          description: A short summary of this kind of error.
         status:
           type: integer
           description: The HTTP status.
@@ -10515,37 +10844,37 @@ components:
         detail:
           minLength: 1
           type: string
-          description: 'This occurrence in one sentence, for people.'
+          description: A human-readable explanation of this occurrence.
           x-ms-primary-error-message: true
         code:
           minLength: 1
           type: string
-          description: The stable code for programs to switch on.
+          description: 'A stable, machine-readable error code. Branch on this field, not on the title or detail.'
         traceId:
           minLength: 1
           type: string
-          description: Finds the request in the logs and traces of the service; that of `traceparent` if the request had one.
+          description: The id under which the request appears in the service's logs and traces. It is taken from `traceparent` if the request had that header.
         errors:
           type: object
           additionalProperties:
             type: array
             items:
               type: string
-          description: 'With invalid-request: what is wrong, by the name of the member, parameter or header.'
+          description: 'For `invalid-request`: the validation errors, keyed by the name of the field, parameter or header.'
         index:
           type: integer
-          description: 'In the answer to a transaction: which of its operations was refused, counted from 0. Nothing was done.'
+          description: 'For a transaction: the zero-based index of the operation that failed. None of the operations was applied.'
           format: int32
         lost:
           type: array
           items:
             type: string
-          description: 'With lease-lost from a queue: the lease, as an answer about several leases tells it.'
+          description: 'For `lease-lost` from ack, nack or extend: the lost lease id, in the same form as in a successful response.'
         retryAfterMs:
           type: integer
-          description: When trying again may make sense; the header Retry-After says the same in seconds.
+          description: 'The suggested delay before a retry, in milliseconds. The `Retry-After` header has the same delay, rounded up to seconds.'
           format: int64
-      description: 'Why a request was not carried out, as RFC 9457 describes it. Every error of the service has this shape.'
+      description: An error response in the problem details format of RFC 9457. Every error from the service has this shape.
     ProclaimRequest:
       required:
         - leaseId
@@ -10557,11 +10886,11 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to campaign.
+          description: The lease id returned by campaign.
         value:
-          description: 'What everybody sees of the leader from now on: any JSON value of at most 4 KiB, null included.'
+          description: 'The new value: any JSON value of at most 4 KiB, including null.'
       additionalProperties: false
-      description: A leader's new value.
+      description: A request to change the value that the leader publishes.
     PublishRequest:
       required:
         - leaseId
@@ -10573,19 +10902,19 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: 'The loader''s lease, which ends with this request.'
+          description: The loader's lease id. Publishing releases the lease.
         value:
-          description: 'Any JSON value of at most 256 KiB, null included.'
+          description: 'Any JSON value of at most 256 KiB, including null.'
         ttlMs:
           maximum: 86400000
           minimum: 1
           type:
             - 'null'
             - integer
-          description: 'How long the value is good. Who asks later computes it anew. Default: 60000.'
+          description: 'How long the value is cached, in milliseconds. After that, the next client to request it becomes the loader. Default: 60000.'
           format: int64
       additionalProperties: false
-      description: The value that a loader has computed.
+      description: A loader's request to publish the value that it computed.
     PurgeReply:
       required:
         - purged
@@ -10593,19 +10922,19 @@ components:
       properties:
         purged:
           type: integer
-          description: How many messages were removed.
+          description: The number of messages deleted.
           format: int64
-      description: What a purge did.
+      description: The result of a purge.
     PurgeRequest:
       required:
         - state
       type: object
       properties:
         state:
-          description: Those in which state; what consumers have stays.
+          description: The state of the messages to delete. Leased messages are never purged.
           $ref: '#/components/schemas/PurgedState'
       additionalProperties: false
-      description: Which messages to remove.
+      description: A request to delete all messages in a given state.
     PurgedState:
       enum:
         - ready
@@ -10613,7 +10942,7 @@ components:
         - dead
         - all
       type: string
-      description: Which messages a purge removes.
+      description: The messages that a purge deletes.
     PutConfigOperation:
       required:
         - key
@@ -10623,18 +10952,19 @@ components:
         key:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The key.
+          description: The key's name.
         value:
-          description: 'Any JSON value, null included; at most 512 KiB.'
+          description: 'Any JSON value of at most 512 KiB, including null.'
         comment:
           maxLength: 200
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
-          description: 'Why, for those who read the key''s history; at most 200 characters.'
+          description: 'A comment for the key''s version history, of at most 200 characters.'
         leaseId:
           maxLength: 512
           minLength: 1
@@ -10642,9 +10972,9 @@ components:
           type:
             - 'null'
             - string
-          description: 'The lease with which the key goes, in the moment in which it ends. Left out: none, also if the key went with one before.'
+          description: 'Binds the key to this lease, so that the key is deleted when the lease ends. If omitted, an existing binding is removed.'
       additionalProperties: false
-      description: A configuration key and its new value.
+      description: Sets a configuration key to a JSON value.
     QueueFullProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10665,20 +10995,26 @@ components:
         items:
           type: array
           items:
-            description: A queue.
+            description: The message counts and settings of a queue.
             $ref: '#/components/schemas/QueueReply'
-          description: The queues in the order of their names.
+          description: 'The queues, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of queues.
     QueueMessageReply:
       required:
@@ -10694,39 +11030,43 @@ components:
         messageId:
           minLength: 1
           type: string
-          description: Its id.
+          description: The message's id.
         state:
           minLength: 1
           type: string
           description: '`ready`, `delayed`, `leased` or `dead`.'
         body:
-          description: The body as it was sent.
+          description: 'The body, exactly as it was enqueued.'
         priority:
           type: integer
-          description: Its priority.
+          description: 'The message''s priority, from 0 (lowest) to 9 (highest).'
           format: int32
         deliveryCount:
           type: integer
-          description: How often it was delivered.
+          description: The number of times that the message has been delivered.
           format: int32
         enqueuedAt:
           type: string
-          description: When it was put into the queue; for people to read.
+          description: 'When the message was enqueued (wall-clock time, for display).'
           format: date-time
         deliveries:
           type: array
           items:
-            description: A delivery of a message.
+            description: One delivery in a message's history.
             $ref: '#/components/schemas/DeliveryReply'
-          description: 'Its last deliveries, at most 5, the latest one last.'
+          description: 'The last five deliveries at most, oldest first.'
         groupId:
           type: string
-          description: 'Its group, if it has one.'
+          description: The message group. Omitted if the message has none.
         availableAt:
           type: string
-          description: 'When its delay is over, if it is delayed; for people to read.'
+          description: 'When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.'
           format: date-time
-      description: A message as it is in the queue.
+        scheduledAt:
+          type: string
+          description: The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
+          format: date-time
+      description: 'A message in a queue, with its state and delivery history.'
     QueueMessagesReply:
       required:
         - items
@@ -10736,7 +11076,7 @@ components:
         items:
           type: array
           items:
-            description: A message as it is in the queue.
+            description: 'A message in a queue, with its state and delivery history.'
             $ref: '#/components/schemas/QueueMessageReply'
           description: The messages.
         next:
@@ -10744,8 +11084,8 @@ components:
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
-      description: 'Messages of a queue, in the order in which they leave.'
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
+      description: 'A page of a queue''s messages, in delivery order.'
     QueueReply:
       required:
         - deadLettered
@@ -10761,36 +11101,36 @@ components:
         name:
           minLength: 1
           type: string
-          description: Its name.
+          description: The queue's name.
         ready:
           type: integer
-          description: Messages that can be leased.
+          description: The number of messages that are ready for delivery.
           format: int64
         delayed:
           type: integer
-          description: Messages that are hidden until their delays are over.
+          description: The number of messages whose delay has not elapsed.
           format: int64
         leased:
           type: integer
-          description: Messages on lease.
+          description: The number of messages that are leased to consumers (in flight).
           format: int64
         deadLettered:
           type: integer
-          description: Messages that were delivered too often.
+          description: 'The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.'
           format: int64
         oldestAgeMs:
           type:
             - 'null'
             - integer
-          description: 'How long ago the oldest message that is no dead letter was enqueued, by ZooKeeper''s wall clock; null if there is none.'
+          description: 'The age of the oldest message in milliseconds, by ZooKeeper''s wall clock, not counting dead letters. Null if there is no such message.'
           format: int64
         paused:
           type: boolean
-          description: Whether nobody gets messages until the queue is resumed.
+          description: Whether delivery is paused.
         settings:
-          description: Its settings.
+          description: The queue's settings.
           $ref: '#/components/schemas/QueueSettingsReply'
-      description: A queue.
+      description: The message counts and settings of a queue.
     QueueSettingsReply:
       required:
         - backoffMs
@@ -10804,29 +11144,29 @@ components:
       properties:
         maxLength:
           type: integer
-          description: 'The most messages, dead letters not counted.'
+          description: The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.
           format: int64
         maxDeliveries:
           type: integer
-          description: After how many deliveries a message becomes a dead letter; 0 for never.
+          description: The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.
           format: int64
         backoffMs:
           type: integer
-          description: 'How long a message stays hidden after its first delivery has failed, doubled after each further one.'
+          description: 'The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.'
           format: int64
         maxBackoffMs:
           type: integer
-          description: The longest time that `backoffMs` grows to.
+          description: 'The upper limit of the redelivery delay, in milliseconds.'
           format: int64
         onDeadLetter:
-          description: What a dead letter means for its group.
+          description: 'What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted.'
           $ref: '#/components/schemas/DeadLetterEffect'
         deduplicate:
-          description: For how long deduplication keys keep other messages out.
+          description: 'How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue.'
           $ref: '#/components/schemas/DeduplicationScope'
         deduplicationWindowMs:
           type: integer
-          description: How long deduplication keys are remembered.
+          description: 'How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds.'
           format: int64
       description: The settings of a queue.
     QuotaExceededProblem:
@@ -10838,19 +11178,22 @@ components:
           properties:
             what:
               type: string
-              description: 'With quota-exceeded: what there is no more of, in a few words.'
+              description: 'The limited resource, such as `stored bytes`.'
             used:
               type: integer
-              description: 'With quota-exceeded: how much of it is in use.'
+              description: The current usage.
               format: int64
             limit:
               type: integer
-              description: 'With quota-exceeded: how much of it may be in use.'
+              description: 'The limit, in the same unit as `used`.'
               format: int64
+            setting:
+              type: string
+              description: The server setting that raises the limit. Omitted if the limit is fixed.
             code:
               const: quota-exceeded
               type: string
-      description: 'The caller, or all callers together, have as much of something as they may have.'
+      description: 'A limit of one principal, or of the whole service, is reached.'
     RateLimitListReply:
       required:
         - items
@@ -10860,21 +11203,27 @@ components:
         items:
           type: array
           items:
-            description: 'A rate limit, under the figures of the last request.'
+            description: 'The state of a rate limit, under the parameters of the last successful take.'
             $ref: '#/components/schemas/RateLimitReply'
-          description: The limits in the order of their names.
+          description: 'The limits, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
-      description: A page of rate limits that are not full.
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
+      description: A page of the rate limits from which tokens were taken recently.
     RateLimitReply:
       required:
         - burst
@@ -10887,34 +11236,34 @@ components:
         name:
           minLength: 1
           type: string
-          description: Its name.
+          description: The name of the limit.
         limit:
           type: integer
-          description: 'How much may be taken in each window, or in each period.'
+          description: The number of tokens per window or period.
           format: int64
         windowMs:
           type: integer
-          description: The window; left out with a period.
+          description: The length of the window in milliseconds. Omitted for a period.
           format: int64
         burst:
           type: integer
-          description: 'The most that can be taken at once: what was asked for, or the limit.'
+          description: 'The most tokens that can be taken at once: the burst, or the limit if there is no burst.'
           format: int64
         remaining:
           type: integer
-          description: How much can be taken at once.
+          description: The tokens that can be taken without waiting.
           format: int64
         resetMs:
           type: integer
-          description: When it is full again.
+          description: 'The time in milliseconds until the whole limit is available again, if nothing more is taken.'
           format: int64
         period:
           type: string
-          description: '`day` or `month`; left out with a window.'
+          description: '`day` or `month`. Omitted for a window.'
         timeZone:
           type: string
-          description: 'With a period: where its days are those of the calendar.'
-      description: 'A rate limit, under the figures of the last request.'
+          description: 'The IANA time zone of the period, in its canonical spelling. Omitted for a window.'
+      description: 'The state of a rate limit, under the parameters of the last successful take.'
     RateLimitToTake:
       required:
         - limit
@@ -10924,9 +11273,9 @@ components:
         name:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The limit.
+          description: The name of the limit.
         cost:
           maximum: 1000000000
           minimum: 0
@@ -10953,8 +11302,9 @@ components:
             - 'null'
             - string
         timeZone:
-          maxLength: 100
+          maxLength: 123
           minLength: 1
+          pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
           type:
             - 'null'
             - string
@@ -10975,7 +11325,7 @@ components:
           description: ' Default: 0.'
           format: int64
       additionalProperties: false
-      description: What to take from one of several rate limits; the same as in a request for one.
+      description: 'A take from one of several rate limits, with the same fields as a single take.'
     RateLimitedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -10988,45 +11338,45 @@ components:
               type: string
             allowed:
               type: boolean
-              description: 'With rate-limited: false.'
+              description: Always false.
             remaining:
               type: integer
-              description: 'With rate-limited: how much can be taken at once now.'
+              description: The number of tokens that can be taken without waiting.
               format: int64
             resetMs:
               type: integer
-              description: 'With rate-limited: when the limit is full again if nobody takes from it.'
+              description: 'The time in milliseconds until the whole limit is available again, if nothing more is taken.'
               format: int64
-      description: 'There is not enough left of a rate limit. Nothing was taken, also not from other limits of the same request.'
+      description: A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request.
     ReadOperation:
       type: object
       properties:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: A counter.
+          description: The name of a counter.
         config:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: A configuration key.
+          description: The name of a configuration key.
         lock:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: 'A lock; only in a transaction of nothing but reads, which shows one moment.'
+          description: The name of a lock. Allowed only in a transaction that has no conditions and no writes.
       additionalProperties: false
-      description: 'What to read: one of the members.'
+      description: The resource to read. Set exactly one field.
     RedriveReply:
       required:
         - redriven
@@ -11034,9 +11384,9 @@ components:
       properties:
         redriven:
           type: integer
-          description: How many dead letters are ready again.
+          description: The number of dead letters requeued.
           format: int64
-      description: What a redrive did.
+      description: The result of a redrive.
     RedriveRequest:
       type: object
       properties:
@@ -11046,7 +11396,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The most dead letters to put back, the oldest first; all if left out. Default: 1000000.'
+          description: 'The maximum number of dead letters to requeue, oldest first. Default: 1000000.'
           format: int64
         messageIds:
           maxItems: 100
@@ -11056,9 +11406,9 @@ components:
             - array
           items:
             type: string
-          description: Only these. Those of them that are no dead letters stay as they are.
+          description: Requeue only the dead letters with these ids. Ids of other messages are ignored.
       additionalProperties: false
-      description: Which dead letters to put back. Every member may be left out.
+      description: A request to requeue dead letters. All fields are optional.
     ReleaseLeasesReply:
       required:
         - lost
@@ -11067,14 +11417,14 @@ components:
       properties:
         released:
           type: integer
-          description: How many were ended.
+          description: The number of leases released.
           format: int32
         lost:
           type: array
           items:
             type: string
-          description: The ids of those that had ended before or never were.
-      description: What became of leases that were to be released.
+          description: The ids of the leases that had already ended or never existed.
+      description: The result of releasing several leases.
     ReleaseLeasesRequest:
       required:
         - leaseIds
@@ -11085,10 +11435,13 @@ components:
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          description: 'The secrets from the answers that granted them: leases of any kinds, but for those on messages.'
+          description: The lease ids. All kinds of lease are accepted except leases on queue messages.
       additionalProperties: false
-      description: Which leases to end.
+      description: A request to release several leases.
     ReleaseLockRequest:
       required:
         - leaseId
@@ -11099,14 +11452,14 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to acquire.
+          description: The lease id returned by acquire.
         reopen:
           type:
             - 'null'
             - boolean
-          description: 'Whether others get the lock at once, although `minHoldMs` is not over: the work was not done, for instance. Default: false.'
+          description: 'If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client should run it. Default: false.'
       additionalProperties: false
-      description: Which lease on a lock to end.
+      description: A request to release a lock.
     ReleaseRequest:
       required:
         - leaseId
@@ -11117,9 +11470,9 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to acquire.
+          description: The lease id that was returned when the lease was granted.
       additionalProperties: false
-      description: Which lease to end.
+      description: A request to release a lease.
     ReleasedPartition:
       required:
         - fencingToken
@@ -11130,14 +11483,14 @@ components:
           maximum: 4095
           minimum: 0
           type: integer
-          description: Its number.
+          description: The partition number.
           format: int32
         fencingToken:
           type: integer
-          description: The token under which the member had it.
+          description: The fencing token with which the partition was assigned to the member.
           format: int64
       additionalProperties: false
-      description: A partition that a member has given up.
+      description: A partition that a member has stopped working on.
     RenewLeasesReply:
       required:
         - lost
@@ -11149,13 +11502,13 @@ components:
           items:
             description: A lease that was renewed.
             $ref: '#/components/schemas/RenewedLeaseReply'
-          description: Those that last.
+          description: The leases that were renewed.
         lost:
           type: array
           items:
             type: string
-          description: 'The ids of those that have ended, were released, or never were: stop what they protected.'
-      description: What became of leases that were to be renewed.
+          description: The ids of the leases that have ended or never existed. Stop the work that they protected.
+      description: The result of renewing several leases.
     RenewLeasesRequest:
       required:
         - leaseIds
@@ -11166,18 +11519,21 @@ components:
           minItems: 1
           type: array
           items:
+            maxLength: 512
+            minLength: 1
+            pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
             type: string
-          description: 'The secrets from the answers that granted them: leases of any kinds, but for those on messages.'
+          description: The lease ids. All kinds of lease are accepted except leases on queue messages.
         ttlMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: The leases from this request on; the present TTL of each if left out.
+          description: 'The new time to live in milliseconds, counted from when you send this request. If omitted, each lease keeps its current TTL.'
           format: int64
       additionalProperties: false
-      description: Which leases to renew.
+      description: A request to renew several leases.
     RenewMemberRequest:
       required:
         - leaseId
@@ -11188,19 +11544,19 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to join.
+          description: The lease id returned by join.
         ttlMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: The lease from this request on; the present one's TTL if left out.
+          description: 'The new time to live in milliseconds, counted from when you send this request. If omitted, the lease''s current TTL is used.'
           format: int64
         data:
-          description: 'What everybody sees of the member from now on: any JSON value of at most 4 KiB. It stays as it is if this is left out or null.'
+          description: 'New data to publish for the member: any JSON value of at most 4 KiB. If omitted or null, the data is unchanged.'
       additionalProperties: false
-      description: Which member's lease to renew.
+      description: A request to renew a member's lease.
     RenewRequest:
       required:
         - leaseId
@@ -11211,17 +11567,17 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to acquire.
+          description: The lease id that was returned when the lease was granted.
         ttlMs:
           maximum: 86400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: The lease from this request on; the present one's TTL if left out.
+          description: 'The new time to live in milliseconds, counted from when you send this request. If omitted, the lease''s current TTL is used.'
           format: int64
       additionalProperties: false
-      description: Which lease to renew.
+      description: A request to renew a lease.
     RenewedLeaseReply:
       required:
         - expiresAt
@@ -11232,14 +11588,14 @@ components:
         leaseId:
           minLength: 1
           type: string
-          description: The lease.
+          description: The lease id.
         ttlMs:
           type: integer
-          description: It ends this long after the request was sent that renewed it.
+          description: 'The lease''s time to live in milliseconds, counted from when you sent the renewal.'
           format: int64
         expiresAt:
           type: string
-          description: 'When that is; for people to read, never for safety.'
+          description: 'When the lease expires unless it is renewed. This is the server''s wall-clock time, for display only; use `ttlMs` to decide when to stop work.'
           format: date-time
       description: A lease that was renewed.
     ResignRequest:
@@ -11252,28 +11608,29 @@ components:
           minLength: 1
           pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type: string
-          description: The secret from the answer to campaign.
+          description: The lease id returned by campaign.
         successor:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: 'The candidate that is to lead next, if it stands. The first in the queue is next if it does not, or if this is left out.'
+          description: 'The candidate that should become the next leader. If this is omitted or that candidate is not waiting, the first waiting candidate is elected.'
       additionalProperties: false
-      description: 'Which lead to give back, and to whom.'
+      description: A request to give up leadership.
     RollbackRequest:
       required:
         - version
       type: object
       properties:
         version:
+          minimum: 1
           type: integer
-          description: A version that is kept; the history tells.
+          description: The version to restore. It must still be listed in the key's history.
           format: int64
       additionalProperties: false
-      description: Which version of a configuration key is to be the newest one.
+      description: A request to restore an earlier version of a configuration key.
     ScheduleListReply:
       required:
         - items
@@ -11283,20 +11640,26 @@ components:
         items:
           type: array
           items:
-            description: A schedule.
+            description: A schedule and its progress.
             $ref: '#/components/schemas/ScheduleReply'
-          description: The schedules in the order of their names.
+          description: 'The schedules, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of schedules.
     ScheduleReply:
       required:
@@ -11307,50 +11670,71 @@ components:
         - name
         - nextAt
         - queue
+        - skippedRuns
+        - state
       type: object
       properties:
         name:
           minLength: 1
           type: string
-          description: Its name.
+          description: The name of the schedule.
         queue:
           minLength: 1
           type: string
-          description: The queue that gets the messages.
+          description: The queue that receives the messages.
         message:
-          description: 'The message, the same each time.'
+          description: The message that every run enqueues.
           $ref: '#/components/schemas/NewMessage'
         cron:
           type: string
-          description: 'The cron expression, unless there is an interval.'
+          description: The cron expression. Omitted for an interval.
         timeZone:
           type: string
-          description: The time zone of the cron expression.
+          description: 'The IANA time zone of the cron expression, in its canonical spelling. Omitted for an interval.'
         everyMs:
           type: integer
-          description: 'The interval, unless there is a cron expression.'
+          description: The interval in milliseconds. Omitted for a cron expression.
           format: int64
         missed:
           minLength: 1
           type: string
-          description: '`once` or `skip`.'
-        nextAt:
+          description: 'The policy for missed runs: `once` or `skip`.'
+        state:
+          minLength: 1
           type: string
-          description: 'When the next message comes. A time that has passed: it is late, since its queue is full, or no instance could do it.'
+          description: '`active`; `paused`; `suspended` if the principal has lost a permission; or `invalid` if the stored settings cannot be evaluated.'
+        nextAt:
+          type:
+            - 'null'
+            - string
+          description: The next run; null unless the schedule is active. A time in the past means that the run is late.
           format: date-time
         lastAt:
           type:
             - 'null'
             - string
-          description: The time for which the last message was enqueued; null if there was none.
+          description: The time for which the last enqueued message was scheduled; null if there was none.
           format: date-time
         lastMessageId:
           minLength: 1
           type:
             - 'null'
             - string
-          description: The last message; null if there was none.
-      description: A schedule.
+          description: The ID of the last enqueued message; null if there was none.
+        skippedRuns:
+          type: integer
+          description: How many runs enqueued no message. Runs that fell into a pause are not counted.
+          format: int64
+        lastSkipped:
+          description: The most recent skip. Omitted if no run was skipped.
+          $ref: '#/components/schemas/SkippedRunReply'
+        principal:
+          type: string
+          description: The principal that last set the schedule. Omitted if it was set without authentication.
+        error:
+          type: string
+          description: Why the schedule is suspended or invalid. Omitted otherwise.
+      description: A schedule and its progress.
     SemaphoreListReply:
       required:
         - items
@@ -11360,20 +11744,26 @@ components:
         items:
           type: array
           items:
-            description: 'How many permits a semaphore has, who holds them and who waits.'
+            description: 'The limit, holders and waiters of a semaphore.'
             $ref: '#/components/schemas/SemaphoreReply'
-          description: The semaphores in the order of their names.
+          description: 'The semaphores, sorted by name.'
         next:
           minLength: 1
           type:
             - 'null'
             - string
-          description: What to give as `after` to get the next page; null if this is the last one.
+          description: 'The cursor to pass as `after` to get the next page, or null on the last page.'
         prefixes:
           type: array
           items:
             type: string
-          description: 'With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.'
+          description: 'The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.'
+        unreadable:
+          type: array
+          items:
+            description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
+            $ref: '#/components/schemas/UnreadableReply'
+          description: The resources in this range whose stored data cannot be read. Omitted if there are none.
       description: A page of semaphores.
     SemaphoreReply:
       required:
@@ -11388,20 +11778,20 @@ components:
         name:
           minLength: 1
           type: string
-          description: The semaphore.
+          description: The semaphore's name.
         limit:
           type: integer
-          description: How many permits there are.
+          description: The total number of permits.
           format: int32
         available:
           type: integer
-          description: How many of them nobody holds.
+          description: The number of permits that are not held.
           format: int32
         members:
           type: array
           items:
             type: string
-          description: The members of a pool; left out otherwise.
+          description: 'For a pool: all of its members. Otherwise omitted.'
         holders:
           type: array
           items:
@@ -11411,14 +11801,14 @@ components:
         waiters:
           type: array
           items:
-            description: A waiter for permits.
+            description: A client that is waiting for permits.
             $ref: '#/components/schemas/PermitWaiterReply'
           description: The first 100 waiters in the order in which they will be served.
         queueLength:
           type: integer
-          description: The number of all waiters.
+          description: The total number of waiters.
           format: int32
-      description: 'How many permits a semaphore has, who holds them and who waits.'
+      description: 'The limit, holders and waiters of a semaphore.'
     SetCounterOperation:
       required:
         - counter
@@ -11428,15 +11818,15 @@ components:
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The counter.
+          description: The counter's name.
         value:
           type: integer
           description: The new value.
           format: int64
       additionalProperties: false
-      description: As the request to set a counter.
+      description: Sets a counter's value.
     SetCounterRequest:
       required:
         - value
@@ -11447,7 +11837,7 @@ components:
           description: The new value.
           format: int64
       additionalProperties: false
-      description: What to set a counter to.
+      description: A request to set a counter's value.
     SetQueueRequest:
       type: object
       properties:
@@ -11457,7 +11847,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The most messages, those on lease and those delayed included, dead letters not. Default: 100000.'
+          description: 'The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not. Default: 100000.'
           format: int64
         maxDeliveries:
           maximum: 1000
@@ -11465,7 +11855,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How often a message is delivered before it becomes a dead letter; 0 for as often as it takes. Default: 16.'
+          description: 'The number of failed deliveries after which a message becomes a dead letter. 0 means no limit. Default: 16.'
           format: int64
         backoffMs:
           maximum: 604800000
@@ -11473,7 +11863,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long a message stays hidden after its first delivery has failed, doubled after each further one. Default: 0.'
+          description: 'The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure. Default: 0.'
           format: int64
         maxBackoffMs:
           maximum: 604800000
@@ -11481,28 +11871,28 @@ components:
           type:
             - 'null'
             - integer
-          description: 'The longest time that `backoffMs` grows to. Default: 300000.'
+          description: 'The upper limit of the redelivery delay, in milliseconds. Must not be less than `backoffMs`. Default: 300000.'
           format: int64
         onDeadLetter:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/DeadLetterEffect'
-          description: 'What a dead letter means for its group. Default: continue.'
+          description: 'What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted. Default: continue.'
         deduplicate:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/DeduplicationScope'
-          description: 'For how long a deduplication key keeps other messages out. Default: window.'
+          description: 'How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue. Default: window.'
         deduplicationWindowMs:
           maximum: 3600000
           minimum: 1000
           type:
             - 'null'
             - integer
-          description: 'How long a deduplication key is remembered. Default: 300000.'
+          description: 'How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds. Default: 300000.'
           format: int64
       additionalProperties: false
-      description: The settings of a queue. What is left out gets its default.
+      description: The settings of a queue. Omitted fields are reset to their defaults.
     SetScheduleRequest:
       required:
         - message
@@ -11512,41 +11902,44 @@ components:
         queue:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type: string
-          description: The queue that gets the message. It is created if it does not exist.
+          description: The queue that receives the messages. It is created if it does not exist.
         message:
-          description: 'The message, as in `messages` of enqueue; its body has at most 16 KiB.'
+          description: 'The message that every run enqueues, with the same fields as in enqueue. Its body may have up to 16 KiB.'
           $ref: '#/components/schemas/NewMessage'
         cron:
           maxLength: 200
           minLength: 1
+          pattern: '^[^\u0000-\u001F\u007F-\u009F]+$'
           type:
             - 'null'
             - string
-          description: 'A cron expression: minute, hour, day of the month, month, day of the week; if there are six fields, the first is the second.'
+          description: 'A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). With six fields, the first is the second. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent.'
         timeZone:
+          maxLength: 123
+          minLength: 1
           pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
           type:
             - 'null'
             - string
-          description: 'The time zone of `cron`, by its name in the IANA database, such as `Europe/Berlin`. Default: UTC.'
+          description: 'The IANA time zone of `cron`, such as `Europe/Berlin`. Case is ignored. Default: UTC.'
         everyMs:
           maximum: 31622400000
           minimum: 500
           type:
             - 'null'
             - integer
-          description: The interval between two times. The first one comes after an interval.
+          description: The interval between runs in milliseconds. The first run is one interval after the schedule is set.
           format: int64
         missed:
           pattern: ^(once|skip)$
           type:
             - 'null'
             - string
-          description: 'What to do about times that came while no instance was there: `once` enqueues one message for all of them, `skip` none. Default: once.'
+          description: 'What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, `skip` none. Default: once.'
       additionalProperties: false
-      description: 'What to enqueue where, and when: at the times of `cron` in `timeZone`, or every `everyMs`.'
+      description: 'A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`.'
     SetSemaphoreRequest:
       type: object
       properties:
@@ -11556,7 +11949,7 @@ components:
           type:
             - 'null'
             - integer
-          description: How many permits there are.
+          description: The total number of permits.
           format: int64
         members:
           maxItems: 500
@@ -11565,10 +11958,28 @@ components:
             - 'null'
             - array
           items:
+            maxLength: 200
+            minLength: 1
+            pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
             type: string
-          description: 'The members of a pool, each once: whoever acquires is told which ones it has for itself.'
+          description: The unique names of the pool's members. Each grant names the members that its holder may use exclusively.
       additionalProperties: false
-      description: 'How many permits a semaphore has, or, of a pool, which: one of the two.'
+      description: The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources.
+    SkippedRunReply:
+      required:
+        - at
+        - reason
+      type: object
+      properties:
+        at:
+          type: string
+          description: The time for which the first of these runs was scheduled.
+          format: date-time
+        reason:
+          minLength: 1
+          type: string
+          description: '`duplicate` if the queue had a message with the same `deduplicationKey`. For a run that was more than 10 seconds late: `queue-full`, `quota-exceeded`, or else `missed`.'
+      description: 'One run, or several consecutive runs, that enqueued no message.'
     StaleTokenProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11578,12 +11989,12 @@ components:
           properties:
             highest:
               type: integer
-              description: 'With stale-token: the highest token that passed.'
+              description: The highest fencing token that has passed the fence.
               format: int64
             code:
               const: stale-token
               type: string
-      description: The token is too old to pass.
+      description: The fencing token is lower than one that has already passed the fence.
     StateLockedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11593,21 +12004,21 @@ components:
           properties:
             ID:
               type: string
-              description: 'With state-locked: the ID of the lock, which Terraform shows; the owner of a lock that Terraform did not take.'
+              description: 'The lock ID, which Terraform displays. If the lock was not acquired by Terraform, this is the holder''s owner.'
             Who:
               type: string
-              description: 'With state-locked: who has the lock.'
+              description: The lock's holder.
             Operation:
               type: string
-              description: 'With state-locked: what they do.'
+              description: The Terraform operation that the holder is running.
             Created:
               type: string
-              description: 'With state-locked: since when.'
+              description: When the lock was acquired.
               format: date-time
             code:
               const: state-locked
               type: string
-      description: 'Somebody else has the lock of the state. The members are those that Terraform reads, under its names.'
+      description: Another client holds the state's lock. The fields have the names that Terraform expects.
     StatusReply:
       required:
         - draining
@@ -11623,14 +12034,17 @@ components:
         instanceId:
           minLength: 1
           type: string
-          description: 'Random, new with every start.'
+          description: A random id that the instance generates at every start.
         draining:
           type: boolean
-          description: Whether it is shutting down.
+          description: Whether the instance is shutting down.
         zooKeeper:
-          description: Its connection to ZooKeeper.
+          description: The instance's connection to ZooKeeper.
           $ref: '#/components/schemas/ZooKeeperReply'
-      description: The state of the instance that answers.
+        diskFull:
+          type: boolean
+          description: True while the disk of the embedded store is full and new data is rejected; otherwise absent.
+      description: The status of the instance that handled the request.
     StoreUnavailableProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11654,23 +12068,23 @@ components:
         name:
           minLength: 1
           type: string
-          description: The limit.
+          description: The name of the limit.
         allowed:
           type: boolean
-          description: 'True: there was enough.'
+          description: Always true. A rejected take is a 429.
         remaining:
           type: integer
-          description: How much can be taken at once now.
+          description: The tokens that can now be taken without waiting.
           format: int64
         retryAfterMs:
           type: integer
-          description: '0: there is nothing to wait for.'
+          description: Always 0 in a successful response.
           format: int64
         resetMs:
           type: integer
-          description: When the limit is full again if nobody takes from it.
+          description: 'The time in milliseconds until the whole limit is available again, if nothing more is taken.'
           format: int64
-      description: What was taken from a rate limit.
+      description: The result of a successful take from a rate limit.
     TakeRateLimitRequest:
       required:
         - limit
@@ -11682,13 +12096,13 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How much to take; 0 only looks. Default: 1.'
+          description: 'The number of tokens to take; 0 only reads the state. Default: 1.'
           format: int64
         limit:
           maximum: 1000000000
           minimum: 1
           type: integer
-          description: 'How much may be taken in each window, or in each period.'
+          description: The number of tokens per window or period.
           format: int64
         windowMs:
           maximum: 2678400000
@@ -11696,28 +12110,29 @@ components:
           type:
             - 'null'
             - integer
-          description: The window. Either this or `period` is required.
+          description: The length of the window in milliseconds. Either this or `period` is required.
           format: int64
         period:
           pattern: ^(day|month)$
           type:
             - 'null'
             - string
-          description: '`day` or `month`: the limit is full again when the next one begins in `timeZone`.'
+          description: '`day` or `month`: the count resets at the start of each calendar day or month in `timeZone`.'
         timeZone:
-          maxLength: 100
+          maxLength: 123
           minLength: 1
+          pattern: '^[A-Za-z][A-Za-z0-9_+-]{0,40}(/[A-Za-z0-9_+-]{1,40}){0,2}$'
           type:
             - 'null'
             - string
-          description: 'With `period`: a time zone by its IANA name, such as `Europe/Berlin`. Default: UTC.'
+          description: 'With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored. Default: UTC.'
         burst:
           maximum: 1000000000
           minimum: 1
           type:
             - 'null'
             - integer
-          description: 'With `windowMs`: the most that can be taken at once after a pause. The limit then refills steadily, and a window can have as much more.'
+          description: 'With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.'
           format: int64
         waitMs:
           maximum: 600000
@@ -11725,10 +12140,10 @@ components:
           type:
             - 'null'
             - integer
-          description: 'How long to wait if there is not enough; 0 to be refused at once. Callers are served in the order in which they came. Default: 0.'
+          description: 'How long to wait for the tokens, in milliseconds; 0 rejects at once. Waiters are served in arrival order. Default: 0.'
           format: int64
       additionalProperties: false
-      description: 'What to take from a rate limit, and how much that lets through. The figures of each request count; what was taken stays when they change.'
+      description: A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken.
     TakeRateLimitsReply:
       required:
         - limits
@@ -11737,10 +12152,10 @@ components:
         limits:
           type: array
           items:
-            description: What was taken from a rate limit.
+            description: The result of a successful take from a rate limit.
             $ref: '#/components/schemas/TakeRateLimitReply'
-          description: In the order of the request.
-      description: What was taken from several rate limits.
+          description: 'One result per limit, in the order of the request.'
+      description: The result of a successful take from several rate limits.
     TakeRateLimitsRequest:
       required:
         - limits
@@ -11751,11 +12166,11 @@ components:
           minItems: 1
           type: array
           items:
-            description: What to take from one of several rate limits; the same as in a request for one.
+            description: 'A take from one of several rate limits, with the same fields as a single take.'
             $ref: '#/components/schemas/RateLimitToTake'
-          description: '1 to 100 limits, each once.'
+          description: 1 to 100 limits with distinct names.
       additionalProperties: false
-      description: 'What to take from several rate limits: from all of them, or from none.'
+      description: 'A request to take tokens from several rate limits atomically: from all of them or from none.'
     TooFewMembersProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11767,11 +12182,11 @@ components:
               type: array
               items:
                 type: string
-              description: 'With too-few-members: the names of those who are there.'
+              description: The names of the current members.
             code:
               const: too-few-members
               type: string
-      description: There are fewer members than asked for.
+      description: The group has fewer members than requested.
     TooLargeProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11804,59 +12219,59 @@ components:
           type:
             - 'null'
             - string
-          description: A lease that is still held; not one on a message.
+          description: A lease id. The condition is met if the lease is still held. Leases on queue messages are not supported.
         counter:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: 'A counter that exists and is in the range of `atLeast` and `atMost`, or is what `equals` says.'
+          description: 'A counter''s name. The condition is met if the counter exists and its value satisfies `atLeast` and `atMost`, or `equals`.'
         atLeast:
           type:
             - 'null'
             - integer
-          description: 'With `counter`: its smallest value.'
+          description: 'With `counter`: the minimum value, inclusive.'
           format: int64
         atMost:
           type:
             - 'null'
             - integer
-          description: 'With `counter`: its largest value.'
+          description: 'With `counter`: the maximum value, inclusive.'
           format: int64
         equals:
           type:
             - 'null'
             - integer
-          description: 'With `counter`: its value.'
+          description: 'With `counter`: the exact value.'
           format: int64
         config:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: A configuration key that has the entity tag `etag`.
+          description: A configuration key's name. The condition is met if the key's `ETag` equals `etag`.
         etag:
-          description: 'With `config`: the key''s entity tag, as `ETag` gives it; null if the key must not exist.'
+          description: 'With `config`: the expected `ETag`, or null to require that the key does not exist.'
         election:
           maxLength: 200
           minLength: 1
-          pattern: '^[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*(/(\.{0,2}[^\x00-,./;-?\[-^`{-\x7F][^\x00-,/;-?\[-^`{-\x7F]*|\.{3}[^\x00-,/;-?\[-^`{-\x7F]*))*$'
+          pattern: '^[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*(/(\.{0,2}[^\x00-\x1F\x7F-\x9F*./][^\x00-\x1F\x7F-\x9F*/]*|\.{3}[^\x00-\x1F\x7F-\x9F*/]*))*$'
           type:
             - 'null'
             - string
-          description: An election in which the leader of the term `term` leads.
+          description: An election's name. The condition is met if the current leader's term equals `term`.
         term:
           type:
             - 'null'
             - integer
-          description: 'With `election`: the term.'
+          description: 'With `election`: the expected term.'
           format: int64
       additionalProperties: false
-      description: 'One condition: one of `lease`, `counter`, `config` and `election`, with what goes with it.'
+      description: 'One condition of a transaction. Set exactly one of `lease`, `counter`, `config` and `election`, together with its related fields.'
     TransactionOperationRequest:
       type: object
       properties:
@@ -11864,22 +12279,22 @@ components:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/IncrementOperation'
-          description: Adds to a counter.
+          description: Increments a counter.
         setCounter:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/SetCounterOperation'
-          description: Sets a counter.
+          description: Sets a counter's value.
         enqueue:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/EnqueueOperation'
-          description: Puts messages into a queue.
+          description: Enqueues one or more messages.
         ack:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/AckOperation'
-          description: Acknowledges messages; refused unless all of the leases are still held.
+          description: Acknowledges messages. The transaction fails if any of the leases has ended.
         putConfig:
           oneOf:
             - type: 'null'
@@ -11889,24 +12304,24 @@ components:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/DeleteConfigOperation'
-          description: Removes a configuration key.
+          description: Deletes a configuration key.
         release:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/ReleaseRequest'
-          description: Ends a lease; refused unless it is still held.
+          description: Releases a lease. The transaction fails if the lease has ended.
         pass:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/PassOperation'
-          description: Passes a fence.
+          description: Checks a fencing token against a fence. The transaction fails if the token is stale.
         read:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/ReadOperation'
-          description: Reads a state as it is at this place; what does not exist is null.
+          description: 'Reads a resource, including the effects of the preceding operations. The result is null if the resource does not exist.'
       additionalProperties: false
-      description: 'One operation: exactly one of the members. Each takes what its own endpoint takes, and the name that the path has there.'
+      description: 'One operation in a transaction. Set exactly one field. Each operation takes the body of the corresponding endpoint, plus the resource''s name.'
     TransactionReply:
       required:
         - results
@@ -11915,13 +12330,13 @@ components:
       properties:
         succeeded:
           type: boolean
-          description: 'Whether all conditions held: `then` was done, and not `else`.'
+          description: True if all conditions were met and `then` was applied; false if `else` was applied.
         results:
           type: array
           items:
-            description: 'A JSON value of any kind, null included, as its sender wrote it.'
-          description: 'For each operation what its own endpoint answers; null where that answers without a body, and for what does not exist.'
-      description: What a transaction did.
+            description: 'Any JSON value, including null, kept exactly as the sender wrote it.'
+          description: 'One result per applied operation, in the format of the corresponding endpoint''s response. A result is null if that endpoint returns no body, or if a read found nothing.'
+      description: The result of a transaction.
     TransactionRequest:
       required:
         - then
@@ -11933,27 +12348,27 @@ components:
             - 'null'
             - array
           items:
-            description: 'One condition: one of `lease`, `counter`, `config` and `election`, with what goes with it.'
+            description: 'One condition of a transaction. Set exactly one of `lease`, `counter`, `config` and `election`, together with its related fields.'
             $ref: '#/components/schemas/TransactionConditionRequest'
-          description: '`then` is done if all of these hold; without any, it is done in any case.'
+          description: The conditions. `then` is applied if all are met or the list is empty.
         then:
           maxItems: 100
           type: array
           items:
-            description: 'One operation: exactly one of the members. Each takes what its own endpoint takes, and the name that the path has there.'
+            description: 'One operation in a transaction. Set exactly one field. Each operation takes the body of the corresponding endpoint, plus the resource''s name.'
             $ref: '#/components/schemas/TransactionOperationRequest'
-          description: 'What to do then, in this order, each operation on what those before it left.'
+          description: 'The operations to apply if all conditions are met. They run in order, and each sees the effects of the preceding ones.'
         else:
           maxItems: 100
           type:
             - 'null'
             - array
           items:
-            description: 'One operation: exactly one of the members. Each takes what its own endpoint takes, and the name that the path has there.'
+            description: 'One operation in a transaction. Set exactly one field. Each operation takes the body of the corresponding endpoint, plus the resource''s name.'
             $ref: '#/components/schemas/TransactionOperationRequest'
-          description: What to do if one of the conditions does not hold; nothing if left out.
+          description: The operations to apply if any condition is not met.
       additionalProperties: false
-      description: 'What to do at once, and on what conditions.'
+      description: 'A list of conditions, and the operations to apply atomically depending on whether they are met.'
     UnauthenticatedProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11964,7 +12379,22 @@ components:
             code:
               const: unauthenticated
               type: string
-      description: The caller is unknown.
+      description: Authentication is required.
+    UnreadableReply:
+      required:
+        - error
+        - name
+      type: object
+      properties:
+        name:
+          minLength: 1
+          type: string
+          description: The name of the resource.
+        error:
+          minLength: 1
+          type: string
+          description: 'What is wrong, and how to fix it.'
+      description: 'A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it.'
     UnsupportedMediaTypeProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -11975,7 +12405,7 @@ components:
             code:
               const: unsupported-media-type
               type: string
-      description: The body is not in a form that is taken here.
+      description: Unsupported media type.
     VerifyReply:
       required:
         - valid
@@ -11983,8 +12413,8 @@ components:
       properties:
         valid:
           type: boolean
-          description: Whether it was at a moment between the request and this answer.
-      description: Whether a hold is valid.
+          description: Whether the token or lease belonged to a holder of the lock when the request was processed.
+      description: The result of a verify request.
     VerifyRequest:
       type: object
       properties:
@@ -11992,7 +12422,7 @@ components:
           type:
             - 'null'
             - integer
-          description: A fencing token; not together with `leaseId`. Holders that share the lock may have the same one.
+          description: The fencing token to check. Several shared holders can have the same token.
           format: int64
         leaseId:
           maxLength: 512
@@ -12001,9 +12431,9 @@ components:
           type:
             - 'null'
             - string
-          description: A lease's secret; not together with `fencingToken`.
+          description: The lease id to check.
       additionalProperties: false
-      description: 'Whose hold on the lock to verify: by the one or the other member, but not both.'
+      description: A request to check whether a lease still holds a lock. Send exactly one of `fencingToken` and `leaseId`.
     WaitReply:
       required:
         - blocker
@@ -12016,23 +12446,23 @@ components:
         lock:
           minLength: 1
           type: string
-          description: What they wait for.
+          description: The name of the lock that the waiter wants.
         waiter:
           minLength: 1
           type: string
-          description: 'Who waits, as that caller named itself.'
+          description: The owner that is waiting.
         blocker:
           minLength: 1
           type: string
-          description: 'Who must go first, as that caller named itself.'
+          description: The owner that blocks the waiter.
         holds:
           type: boolean
-          description: Whether that one holds the lock; otherwise they stand before the waiter in the queue.
+          description: True if the blocker holds the lock; false if it is ahead of the waiter in the queue.
         waitingMs:
           type: integer
-          description: About how long the waiter has been waiting.
+          description: 'The approximate time that the waiter has been waiting, in milliseconds.'
           format: int64
-      description: One owner waits for another one.
+      description: 'An edge of the wait-for graph: one owner is waiting for another.'
     WaiterReply:
       required:
         - mode
@@ -12043,20 +12473,20 @@ components:
       properties:
         position:
           type: integer
-          description: 'Its place in the queue, from 1.'
+          description: 'The waiter''s queue position, starting at 1.'
           format: int32
         owner:
           minLength: 1
           type: string
-          description: 'Who waits, as that caller named itself.'
+          description: 'The `owner` that the waiter sent, or its IP address.'
         mode:
-          description: Exclusive or shared.
+          description: 'The requested mode: `exclusive` or `shared`.'
           $ref: '#/components/schemas/LockMode'
         waitingMs:
           type: integer
-          description: About how long it has been waiting.
+          description: 'The approximate time that the waiter has been waiting, in milliseconds.'
           format: int64
-      description: A waiter for a lock.
+      description: A client that is waiting for a lock.
     WaitingBarrierReply:
       required:
         - arrived
@@ -12067,16 +12497,16 @@ components:
         name:
           minLength: 1
           type: string
-          description: The barrier.
+          description: The barrier's name.
         parties:
           type: integer
-          description: How many the participants wait for.
+          description: The number of participants needed to open the barrier.
           format: int64
         arrived:
           type: array
           items:
             type: string
-          description: 'The names of the first 100 who are there, in the order of their arrival.'
+          description: 'The names of the first 100 waiting participants, in arrival order.'
       description: A barrier in a list.
     WaitsReply:
       required:
@@ -12088,20 +12518,20 @@ components:
         items:
           type: array
           items:
-            description: One owner waits for another one.
+            description: 'An edge of the wait-for graph: one owner is waiting for another.'
             $ref: '#/components/schemas/WaitReply'
-          description: 'Who waits for what, and on whom that depends; by the names of the locks, and in the order of their queues. At most some 10,000.'
+          description: 'The edges of the graph, sorted by lock name and queue position. At most about 10,000 are returned.'
         deadlocks:
           type: array
           items:
             type: array
             items:
               type: string
-          description: 'Owners who wait for each other, so that none of them goes on: each deadlock with its first owner at the end again.'
+          description: The deadlocks. Each is a cycle of owners that starts and ends with the same owner.
         truncated:
           type: boolean
-          description: Whether there was more than one answer has.
-      description: Who waits for whom.
+          description: Whether the graph was too large to return in full.
+      description: 'The wait-for graph of the locks, and the deadlocks in it.'
     WrongKindProblem:
       allOf:
         - $ref: '#/components/schemas/Problem'
@@ -12112,7 +12542,7 @@ components:
             code:
               const: wrong-kind
               type: string
-      description: The name is in use for something else.
+      description: The stored data cannot be read.
     ZooKeeperReply:
       required:
         - ensemble
@@ -12136,107 +12566,26 @@ components:
           type:
             - 'null'
             - integer
-          description: The timeout that the servers granted; null before the first connection.
+          description: 'The session timeout negotiated with ZooKeeper, in milliseconds; null before the first connection.'
           format: int64
         server:
           minLength: 1
           type:
             - 'null'
             - string
-          description: The server in use; `inside` if the service keeps its state itself; null while there is none.
+          description: The server in use; `embedded` for the embedded store; null while there is none.
         ensemble:
           type: array
           items:
             type: string
-          description: The configured servers; none if the service keeps its state itself.
+          description: The configured ZooKeeper servers. Empty if the instance uses the embedded store.
       description: An instance's connection to ZooKeeper.
   responses:
-    forbidden-or-forbidden-host-or-forbidden-origin:
-      description: 'forbidden: The caller may not do this; forbidden-host: The service has another name; forbidden-origin: Pages of this site may not ask.'
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/ForbiddenProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/ForbiddenHostProblem'
-                description: The service has another name.
-              - allOf:
-                  - $ref: '#/components/schemas/ForbiddenOriginProblem'
-                description: Pages of this site may not ask.
-          examples:
-            forbidden:
-              $ref: '#/components/examples/forbidden'
-            forbidden-host:
-              $ref: '#/components/examples/forbidden-host'
-            forbidden-origin:
-              $ref: '#/components/examples/forbidden-origin'
-    quota-exceeded:
-      description: 'quota-exceeded: The quota is used up.'
-      headers:
-        Retry-After:
-          description: Seconds after which trying again may make sense.
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/QuotaExceededProblem'
-          examples:
-            quota-exceeded:
-              $ref: '#/components/examples/quota-exceeded'
-    store-unavailable-or-draining:
-      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down.'
-      headers:
-        Retry-After:
-          description: Seconds after which trying again may make sense.
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/StoreUnavailableProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/DrainingProblem'
-                description: The instance is shutting down.
-          examples:
-            store-unavailable:
-              $ref: '#/components/examples/store-unavailable'
-            draining:
-              $ref: '#/components/examples/draining'
-    invalid-request:
-      description: 'invalid-request: The request is malformed or out of range.'
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/InvalidRequestProblem'
-          examples:
-            invalid-request:
-              $ref: '#/components/examples/invalid-request'
-    unauthenticated:
-      description: 'unauthenticated: The caller is unknown.'
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/UnauthenticatedProblem'
-          examples:
-            unauthenticated:
-              $ref: '#/components/examples/unauthenticated'
-    internal-error:
-      description: 'internal-error: The service failed.'
-      content:
-        application/problem+json:
-          schema:
-            $ref: '#/components/schemas/InternalErrorProblem'
-          examples:
-            internal-error:
-              $ref: '#/components/examples/internal-error'
     lock-held-or-idempotency-in-progress-or-wrong-kind:
-      description: 'lock-held: The lock is held; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'lock-held: The lock is held; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12246,10 +12595,10 @@ components:
               - $ref: '#/components/schemas/LockHeldProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
@@ -12257,11 +12606,31 @@ components:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
+    forbidden-or-forbidden-host-or-forbidden-origin:
+      description: 'forbidden: Permission denied; forbidden-host: The host name is not allowed; forbidden-origin: The origin is not allowed.'
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: '#/components/schemas/ForbiddenProblem'
+              - allOf:
+                  - $ref: '#/components/schemas/ForbiddenHostProblem'
+                description: The host name is not allowed.
+              - allOf:
+                  - $ref: '#/components/schemas/ForbiddenOriginProblem'
+                description: The origin is not allowed.
+          examples:
+            forbidden:
+              $ref: '#/components/examples/forbidden'
+            forbidden-host:
+              $ref: '#/components/examples/forbidden-host'
+            forbidden-origin:
+              $ref: '#/components/examples/forbidden-origin'
     quota-exceeded-or-too-many-waiters:
-      description: 'quota-exceeded: The quota is used up; too-many-waiters: Too many waiters.'
+      description: 'quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12277,6 +12646,26 @@ components:
               $ref: '#/components/examples/quota-exceeded'
             too-many-waiters:
               $ref: '#/components/examples/too-many-waiters'
+    store-unavailable-or-draining:
+      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down.'
+      headers:
+        Retry-After:
+          description: 'The suggested delay before a retry, in seconds.'
+          schema:
+            type: integer
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: '#/components/schemas/StoreUnavailableProblem'
+              - allOf:
+                  - $ref: '#/components/schemas/DrainingProblem'
+                description: The instance is shutting down.
+          examples:
+            store-unavailable:
+              $ref: '#/components/examples/store-unavailable'
+            draining:
+              $ref: '#/components/examples/draining'
     lease-lost:
       description: 'lease-lost: The lease is lost.'
       content:
@@ -12296,7 +12685,7 @@ components:
             too-large:
               $ref: '#/components/examples/too-large'
     unsupported-media-type:
-      description: 'unsupported-media-type: The body is not in a form that is taken here.'
+      description: 'unsupported-media-type: Unsupported media type.'
       content:
         application/problem+json:
           schema:
@@ -12314,7 +12703,7 @@ components:
             outcome-unknown:
               $ref: '#/components/examples/outcome-unknown'
     idempotency-mismatch:
-      description: 'idempotency-mismatch: The key was used for another request.'
+      description: 'idempotency-mismatch: The idempotency key was used for a different request.'
       content:
         application/problem+json:
           schema:
@@ -12322,11 +12711,52 @@ components:
           examples:
             idempotency-mismatch:
               $ref: '#/components/examples/idempotency-mismatch'
-    idempotency-in-progress-or-wrong-kind:
-      description: 'idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+    invalid-request:
+      description: 'invalid-request: The request is malformed or out of range.'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/InvalidRequestProblem'
+          examples:
+            invalid-request:
+              $ref: '#/components/examples/invalid-request'
+    unauthenticated:
+      description: 'unauthenticated: Authentication is required.'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/UnauthenticatedProblem'
+          examples:
+            unauthenticated:
+              $ref: '#/components/examples/unauthenticated'
+    internal-error:
+      description: 'internal-error: Internal server error.'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/InternalErrorProblem'
+          examples:
+            internal-error:
+              $ref: '#/components/examples/internal-error'
+    quota-exceeded:
+      description: 'quota-exceeded: Quota exceeded.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
+          schema:
+            type: integer
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/QuotaExceededProblem'
+          examples:
+            quota-exceeded:
+              $ref: '#/components/examples/quota-exceeded'
+    idempotency-in-progress-or-wrong-kind:
+      description: 'idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      headers:
+        Retry-After:
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12336,17 +12766,67 @@ components:
               - $ref: '#/components/schemas/IdempotencyInProgressProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind:
-      description: 'lock-held: The lock is held; conversion-conflict: Another holder wants the lock alone; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+    counter-out-of-range-or-idempotency-in-progress-or-wrong-kind:
+      description: 'counter-out-of-range: The counter is out of range; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
+          schema:
+            type: integer
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: '#/components/schemas/CounterOutOfRangeProblem'
+              - allOf:
+                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
+                description: A request with this idempotency key is in progress.
+              - allOf:
+                  - $ref: '#/components/schemas/WrongKindProblem'
+                description: The stored data cannot be read.
+          examples:
+            counter-out-of-range:
+              $ref: '#/components/examples/counter-out-of-range'
+            idempotency-in-progress:
+              $ref: '#/components/examples/idempotency-in-progress'
+            wrong-kind:
+              $ref: '#/components/examples/wrong-kind'
+    queue-full-or-idempotency-in-progress-or-wrong-kind:
+      description: 'queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      headers:
+        Retry-After:
+          description: 'The suggested delay before a retry, in seconds.'
+          schema:
+            type: integer
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: '#/components/schemas/QueueFullProblem'
+              - allOf:
+                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
+                description: A request with this idempotency key is in progress.
+              - allOf:
+                  - $ref: '#/components/schemas/WrongKindProblem'
+                description: The stored data cannot be read.
+          examples:
+            queue-full:
+              $ref: '#/components/examples/queue-full'
+            idempotency-in-progress:
+              $ref: '#/components/examples/idempotency-in-progress'
+            wrong-kind:
+              $ref: '#/components/examples/wrong-kind'
+    lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind:
+      description: 'lock-held: The lock is held; conversion-conflict: Another holder is upgrading the lock; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      headers:
+        Retry-After:
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12356,13 +12836,13 @@ components:
               - $ref: '#/components/schemas/LockHeldProblem'
               - allOf:
                   - $ref: '#/components/schemas/ConversionConflictProblem'
-                description: Another holder wants the lock alone.
+                description: Another holder is upgrading the lock.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
@@ -12373,7 +12853,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     wrong-kind:
-      description: 'wrong-kind: The name is in use for something else.'
+      description: 'wrong-kind: The stored data cannot be read.'
       content:
         application/problem+json:
           schema:
@@ -12382,10 +12862,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     not-elected-or-idempotency-in-progress-or-wrong-kind:
-      description: 'not-elected: The candidate was not elected; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'not-elected: The candidate was not elected; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12395,10 +12875,10 @@ components:
               - $ref: '#/components/schemas/NotElectedProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             not-elected:
               $ref: '#/components/examples/not-elected'
@@ -12407,7 +12887,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     precondition-failed:
-      description: 'precondition-failed: The precondition does not hold.'
+      description: 'precondition-failed: Precondition failed.'
       content:
         application/problem+json:
           schema:
@@ -12416,7 +12896,7 @@ components:
             precondition-failed:
               $ref: '#/components/examples/precondition-failed'
     not-found:
-      description: 'not-found: There is nothing here.'
+      description: 'not-found: Not found.'
       content:
         application/problem+json:
           schema:
@@ -12425,10 +12905,10 @@ components:
             not-found:
               $ref: '#/components/examples/not-found'
     in-use-or-idempotency-in-progress-or-wrong-kind:
-      description: 'in-use: Somebody uses it; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'in-use: The semaphore is in use; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12438,10 +12918,10 @@ components:
               - $ref: '#/components/schemas/InUseProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             in-use:
               $ref: '#/components/examples/in-use'
@@ -12450,10 +12930,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     no-permits-or-limit-mismatch-or-idempotency-in-progress-or-wrong-kind:
-      description: 'no-permits: There are not enough free permits; limit-mismatch: Others use another limit; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'no-permits: There are not enough free permits; limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12463,13 +12943,13 @@ components:
               - $ref: '#/components/schemas/NoPermitsProblem'
               - allOf:
                   - $ref: '#/components/schemas/LimitMismatchProblem'
-                description: Others use another limit.
+                description: The limit differs from the one in effect.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             no-permits:
               $ref: '#/components/examples/no-permits'
@@ -12480,10 +12960,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     group-full-or-name-taken-or-idempotency-in-progress-or-wrong-kind:
-      description: 'group-full: The group is full; name-taken: The name is another principal''s; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'group-full: The group is full; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12493,13 +12973,13 @@ components:
               - $ref: '#/components/schemas/GroupFullProblem'
               - allOf:
                   - $ref: '#/components/schemas/NameTakenProblem'
-                description: The name is another principal's.
+                description: The name is used by another principal.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             group-full:
               $ref: '#/components/examples/group-full'
@@ -12510,10 +12990,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     limit-mismatch-or-idempotency-in-progress-or-wrong-kind:
-      description: 'limit-mismatch: Others use another limit; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12523,10 +13003,10 @@ components:
               - $ref: '#/components/schemas/LimitMismatchProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             limit-mismatch:
               $ref: '#/components/examples/limit-mismatch'
@@ -12535,10 +13015,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     too-few-members-or-wrong-kind:
-      description: 'too-few-members: There are too few members; wrong-kind: The name is in use for something else.'
+      description: 'too-few-members: There are too few members; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12548,39 +13028,14 @@ components:
               - $ref: '#/components/schemas/TooFewMembersProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             too-few-members:
               $ref: '#/components/examples/too-few-members'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    counter-out-of-range-or-idempotency-in-progress-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
-      headers:
-        Retry-After:
-          description: Seconds after which trying again may make sense.
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/CounterOutOfRangeProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
-              - allOf:
-                  - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
-          examples:
-            counter-out-of-range:
-              $ref: '#/components/examples/counter-out-of-range'
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress'
-            wrong-kind:
-              $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; wrong-kind: The name is in use for something else.'
+      description: 'counter-out-of-range: The counter is out of range; wrong-kind: The stored data cannot be read.'
       content:
         application/problem+json:
           schema:
@@ -12588,17 +13043,17 @@ components:
               - $ref: '#/components/schemas/CounterOutOfRangeProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind:
-      description: 'barrier-incomplete: Not all participants came in time; limit-mismatch: Others use another limit; name-taken: The name is another principal''s; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'barrier-incomplete: Not all participants arrived in time; limit-mismatch: The limit differs from the one in effect; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12608,16 +13063,16 @@ components:
               - $ref: '#/components/schemas/BarrierIncompleteProblem'
               - allOf:
                   - $ref: '#/components/schemas/LimitMismatchProblem'
-                description: Others use another limit.
+                description: The limit differs from the one in effect.
               - allOf:
                   - $ref: '#/components/schemas/NameTakenProblem'
-                description: The name is another principal's.
+                description: The name is used by another principal.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             barrier-incomplete:
               $ref: '#/components/examples/barrier-incomplete'
@@ -12630,10 +13085,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     not-loaded-or-idempotency-in-progress-or-wrong-kind:
-      description: 'not-loaded: The value is not there yet; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'not-loaded: The value is still being computed; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12643,10 +13098,10 @@ components:
               - $ref: '#/components/schemas/NotLoadedProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             not-loaded:
               $ref: '#/components/examples/not-loaded'
@@ -12655,10 +13110,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     rate-limited-or-quota-exceeded-or-too-many-waiters:
-      description: 'rate-limited: Too much at once; quota-exceeded: The quota is used up; too-many-waiters: Too many waiters.'
+      description: 'rate-limited: Rate limit exceeded; quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12668,7 +13123,7 @@ components:
               - $ref: '#/components/schemas/RateLimitedProblem'
               - allOf:
                   - $ref: '#/components/schemas/QuotaExceededProblem'
-                description: The quota is used up.
+                description: Quota exceeded.
               - allOf:
                   - $ref: '#/components/schemas/TooManyWaitersProblem'
                 description: Too many waiters.
@@ -12680,10 +13135,10 @@ components:
             too-many-waiters:
               $ref: '#/components/examples/too-many-waiters'
     stale-token-or-idempotency-in-progress-or-wrong-kind:
-      description: 'stale-token: The fencing token is too old; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'stale-token: The fencing token is stale; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12693,10 +13148,10 @@ components:
               - $ref: '#/components/schemas/StaleTokenProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             stale-token:
               $ref: '#/components/examples/stale-token'
@@ -12704,33 +13159,8 @@ components:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
-    queue-full-or-idempotency-in-progress-or-wrong-kind:
-      description: 'queue-full: The queue is full; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
-      headers:
-        Retry-After:
-          description: Seconds after which trying again may make sense.
-          schema:
-            type: integer
-      content:
-        application/problem+json:
-          schema:
-            oneOf:
-              - $ref: '#/components/schemas/QueueFullProblem'
-              - allOf:
-                  - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
-              - allOf:
-                  - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
-          examples:
-            queue-full:
-              $ref: '#/components/examples/queue-full'
-            idempotency-in-progress:
-              $ref: '#/components/examples/idempotency-in-progress'
-            wrong-kind:
-              $ref: '#/components/examples/wrong-kind'
     message-not-found:
-      description: 'message-not-found: There is no such message.'
+      description: 'message-not-found: The message was not found.'
       content:
         application/problem+json:
           schema:
@@ -12739,10 +13169,10 @@ components:
             message-not-found:
               $ref: '#/components/examples/message-not-found'
     message-leased-or-idempotency-in-progress-or-wrong-kind:
-      description: 'message-leased: A consumer has the message; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'message-leased: The message is leased; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12752,10 +13182,10 @@ components:
               - $ref: '#/components/schemas/MessageLeasedProblem'
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             message-leased:
               $ref: '#/components/examples/message-leased'
@@ -12764,10 +13194,10 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; stale-token: The fencing token is too old; queue-full: The queue is full; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else.'
+      description: 'counter-out-of-range: The counter is out of range; stale-token: The fencing token is stale; queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12777,16 +13207,16 @@ components:
               - $ref: '#/components/schemas/CounterOutOfRangeProblem'
               - allOf:
                   - $ref: '#/components/schemas/StaleTokenProblem'
-                description: The fencing token is too old.
+                description: The fencing token is stale.
               - allOf:
                   - $ref: '#/components/schemas/QueueFullProblem'
                 description: The queue is full.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The name is in use for something else.
+                description: The stored data cannot be read.
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
@@ -12802,7 +13232,7 @@ components:
       description: 'state-locked: The state is locked.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12813,10 +13243,10 @@ components:
             state-locked:
               $ref: '#/components/examples/state-locked'
     store-unavailable-or-draining-or-idempotency-in-progress:
-      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: The first request with this key is still being served.'
+      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: A request with this idempotency key is in progress.'
       headers:
         Retry-After:
-          description: Seconds after which trying again may make sense.
+          description: 'The suggested delay before a retry, in seconds.'
           schema:
             type: integer
       content:
@@ -12829,7 +13259,7 @@ components:
                 description: The instance is shutting down.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
-                description: The first request with this key is still being served.
+                description: A request with this idempotency key is in progress.
           examples:
             store-unavailable:
               $ref: '#/components/examples/store-unavailable'
@@ -12838,7 +13268,7 @@ components:
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress-503'
     forbidden-host:
-      description: 'forbidden-host: The service has another name.'
+      description: 'forbidden-host: The host name is not allowed.'
       content:
         application/problem+json:
           schema:
@@ -12847,97 +13277,6 @@ components:
             forbidden-host:
               $ref: '#/components/examples/forbidden-host'
   examples:
-    forbidden:
-      summary: The caller may not do this
-      value:
-        type: /problems/forbidden
-        title: The caller may not do this
-        status: 403
-        detail: You lack the permission 'use locks/report'.
-        code: forbidden
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        missing: use locks/report
-    forbidden-host:
-      summary: The service has another name
-      value:
-        type: /problems/forbidden-host
-        title: The service has another name
-        status: 403
-        detail: '''evil.example'' is not a name of this service; the setting LockService:AllowedHosts adds names. Nothing was done.'
-        code: forbidden-host
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-    forbidden-origin:
-      summary: Pages of this site may not ask
-      value:
-        type: /problems/forbidden-origin
-        title: Pages of this site may not ask
-        status: 403
-        detail: Web pages of 'https://evil.example' may not use this service; the setting LockService:AllowedOrigins lets them. Nothing was done.
-        code: forbidden-origin
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-    quota-exceeded:
-      summary: The quota is used up
-      value:
-        type: /problems/quota-exceeded
-        title: The quota is used up
-        status: 429
-        detail: 'There is no room for more waiting requests: 5000 of 5000 are in use. Nothing was done.'
-        code: quota-exceeded
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
-        what: waiting requests
-        used: 5000
-        limit: 5000
-    store-unavailable:
-      summary: ZooKeeper is not available
-      value:
-        type: /problems/store-unavailable
-        title: ZooKeeper is not available
-        status: 503
-        detail: ZooKeeper could not be reached in time. Nothing was done.
-        code: store-unavailable
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
-    draining:
-      summary: The instance is shutting down
-      value:
-        type: /problems/draining
-        title: The instance is shutting down
-        status: 503
-        detail: This instance is shutting down; nothing was done.
-        code: draining
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 100
-    invalid-request:
-      summary: The request is malformed or out of range
-      value:
-        type: /problems/invalid-request
-        title: The request is malformed or out of range
-        status: 400
-        detail: 'name must have 1 to 200 bytes of letters and digits of any script, in Unicode''s form C, and of . _ : @ ~ - /, must not begin with a dot, and must have no part between slashes that is empty, . or ..'
-        code: invalid-request
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        errors:
-          name:
-            - 'must have 1 to 200 bytes of letters and digits of any script, in Unicode''s form C, and of . _ : @ ~ - /, must not begin with a dot, and must have no part between slashes that is empty, . or ..'
-    unauthenticated:
-      summary: The caller is unknown
-      value:
-        type: /problems/unauthenticated
-        title: The caller is unknown
-        status: 401
-        detail: 'The request needs a key or token: Authorization: Bearer <key>.'
-        code: unauthenticated
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-    internal-error:
-      summary: The service failed
-      value:
-        type: /problems/internal-error
-        title: The service failed
-        status: 500
-        detail: The service failed in a way that was not foreseen; its log has the details.
-        code: internal-error
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     lock-held:
       summary: The lock is held
       value:
@@ -12958,24 +13297,66 @@ components:
               job: '42'
         queueLength: 0
     idempotency-in-progress:
-      summary: The first request with this key is still being served
+      summary: A request with this idempotency key is in progress
       value:
         type: /problems/idempotency-in-progress
-        title: The first request with this key is still being served
+        title: A request with this idempotency key is in progress
         status: 409
-        detail: The first request with this key is still being served.
+        detail: An earlier request with this idempotency key is still in progress. Retry later to get its result.
         code: idempotency-in-progress
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
     wrong-kind:
-      summary: The name is in use for something else
+      summary: The stored data cannot be read
       value:
         type: /problems/wrong-kind
-        title: The name is in use for something else
+        title: The stored data cannot be read
         status: 409
-        detail: The name holds something of another kind.
+        detail: The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it.
         code: wrong-kind
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    forbidden:
+      summary: Permission denied
+      value:
+        type: /problems/forbidden
+        title: Permission denied
+        status: 403
+        detail: You lack the permission 'use locks/report'.
+        code: forbidden
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        missing: use locks/report
+    forbidden-host:
+      summary: The host name is not allowed
+      value:
+        type: /problems/forbidden-host
+        title: The host name is not allowed
+        status: 403
+        detail: 'The host ''evil.example'' is not allowed. To allow it, add it to LockService:AllowedHosts.'
+        code: forbidden-host
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    forbidden-origin:
+      summary: The origin is not allowed
+      value:
+        type: /problems/forbidden-origin
+        title: The origin is not allowed
+        status: 403
+        detail: 'Requests from the origin ''https://evil.example'' are not allowed. To allow them, add it to LockService:AllowedOrigins.'
+        code: forbidden-origin
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    quota-exceeded:
+      summary: Quota exceeded
+      value:
+        type: /problems/quota-exceeded
+        title: Quota exceeded
+        status: 429
+        detail: 'The limit on connections is reached: 5000 of 5000 are in use. The request was not applied. To allow more, raise LockService:MaxConnections.'
+        code: quota-exceeded
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        retryAfterMs: 1000
+        what: connections
+        used: 5000
+        limit: 5000
+        setting: LockService:MaxConnections
     too-many-waiters:
       summary: Too many waiters
       value:
@@ -12986,13 +13367,33 @@ components:
         code: too-many-waiters
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
+    store-unavailable:
+      summary: ZooKeeper is not available
+      value:
+        type: /problems/store-unavailable
+        title: ZooKeeper is not available
+        status: 503
+        detail: ZooKeeper could not be reached in time. The request was not applied.
+        code: store-unavailable
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        retryAfterMs: 1000
+    draining:
+      summary: The instance is shutting down
+      value:
+        type: /problems/draining
+        title: The instance is shutting down
+        status: 503
+        detail: This instance is shutting down. The request was not applied.
+        code: draining
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        retryAfterMs: 100
     lease-lost:
       summary: The lease is lost
       value:
         type: /problems/lease-lost
         title: The lease is lost
         status: 410
-        detail: 'This lease has ended, was released, or never was.'
+        detail: 'The lease has expired, was released or revoked, or never existed.'
         code: lease-lost
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     too-large:
@@ -13001,16 +13402,16 @@ components:
         type: /problems/too-large
         title: The request is too large
         status: 413
-        detail: The body has more than 1 MiB.
+        detail: The request body is larger than 1 MiB.
         code: too-large
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     unsupported-media-type:
-      summary: The body is not in a form that is taken here
+      summary: Unsupported media type
       value:
         type: /problems/unsupported-media-type
-        title: The body is not in a form that is taken here
+        title: Unsupported media type
         status: 415
-        detail: 'The body must be JSON in UTF-8 and say so: Content-Type: application/json.'
+        detail: 'The request body must be JSON in UTF-8, sent with Content-Type: application/json.'
         code: unsupported-media-type
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     outcome-unknown:
@@ -13019,25 +13420,75 @@ components:
         type: /problems/outcome-unknown
         title: The outcome is unknown
         status: 504
-        detail: 'ZooKeeper''s answer was lost: what was asked may have happened or not.'
+        detail: 'ZooKeeper''s response was lost, so the request may or may not have been applied. Retry with the same Idempotency-Key.'
         code: outcome-unknown
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     idempotency-mismatch:
-      summary: The key was used for another request
+      summary: The idempotency key was used for a different request
       value:
         type: /problems/idempotency-mismatch
-        title: The key was used for another request
+        title: The idempotency key was used for a different request
         status: 422
-        detail: This key was used for another request. Take a new key for a new request.
+        detail: This idempotency key was already used for a different request. Use a new key for each new request.
         code: idempotency-mismatch
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    invalid-request:
+      summary: The request is malformed or out of range
+      value:
+        type: /problems/invalid-request
+        title: The request is malformed or out of range
+        status: 400
+        detail: 'ttlMs must be an integer from 500 to 86400000, but is 3.'
+        code: invalid-request
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        errors:
+          ttlMs:
+            - 'must be an integer from 500 to 86400000, but is 3.'
+    unauthenticated:
+      summary: Authentication is required
+      value:
+        type: /problems/unauthenticated
+        title: Authentication is required
+        status: 401
+        detail: 'The request needs a key or token: Authorization: Bearer <key>.'
+        code: unauthenticated
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    internal-error:
+      summary: Internal server error
+      value:
+        type: /problems/internal-error
+        title: Internal server error
+        status: 500
+        detail: An unexpected error occurred. Search the service's log for the traceId.
+        code: internal-error
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+    counter-out-of-range:
+      summary: The counter is out of range
+      value:
+        type: /problems/counter-out-of-range
+        title: The counter is out of range
+        status: 409
+        detail: The result would be out of range. The counter 'invoices' remains at 1000000.
+        code: counter-out-of-range
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        value: 1000000
+    queue-full:
+      summary: The queue is full
+      value:
+        type: /problems/queue-full
+        title: The queue is full
+        status: 409
+        detail: The queue 'mails' has reached its limit of 100000 messages.
+        code: queue-full
+        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
+        retryAfterMs: 1000
     conversion-conflict:
-      summary: Another holder wants the lock alone
+      summary: Another holder is upgrading the lock
       value:
         type: /problems/conversion-conflict
-        title: Another holder wants the lock alone
+        title: Another holder is upgrading the lock
         status: 409
-        detail: 'Another holder of the lock waits to have it alone, and so for you: release the lock, and acquire it anew. You still share it.'
+        detail: 'Another holder is already waiting to upgrade this lock, so a second upgrade would deadlock. You still hold the lock in shared mode. Release it and acquire it again.'
         code: conversion-conflict
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     not-elected:
@@ -13046,7 +13497,7 @@ components:
         type: /problems/not-elected
         title: The candidate was not elected
         status: 409
-        detail: In the election 'scheduler' 'node-3' leads.
+        detail: The leader of the election 'scheduler' is 'node-3'.
         code: not-elected
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
@@ -13058,30 +13509,30 @@ components:
           electedAt: '2026-01-31T09:15:00.000Z'
           remainingMs: 21500
     precondition-failed:
-      summary: The precondition does not hold
+      summary: Precondition failed
       value:
         type: /problems/precondition-failed
-        title: The precondition does not hold
+        title: Precondition failed
         status: 412
-        detail: The counter 'invoices' is not as If-Match or If-None-Match asks; it stays as it is.
+        detail: The counter 'invoices' does not meet the If-Match or If-None-Match condition. It was not changed.
         code: precondition-failed
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     not-found:
-      summary: There is nothing here
+      summary: Not found
       value:
         type: /problems/not-found
-        title: There is nothing here
+        title: Not found
         status: 404
-        detail: There is no counter 'invoices'; the first increment creates it.
+        detail: The counter 'invoices' does not exist. The first increment creates it.
         code: not-found
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     in-use:
-      summary: Somebody uses it
+      summary: The semaphore is in use
       value:
         type: /problems/in-use
-        title: Somebody uses it
+        title: The semaphore is in use
         status: 409
-        detail: The semaphore 'licences' is in use; with force=true all leases on its permits end.
+        detail: The semaphore 'licences' has holders or waiters. Use force=true to revoke its leases and delete it.
         code: in-use
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
@@ -13107,12 +13558,12 @@ components:
               job: '42'
         queueLength: 0
     limit-mismatch:
-      summary: Others use another limit
+      summary: The limit differs from the one in effect
       value:
         type: /problems/limit-mismatch
-        title: Others use another limit
+        title: The limit differs from the one in effect
         status: 409
-        detail: 'The work of the group ''workers'' is divided into 64 partitions, not into 32.'
+        detail: 'The group ''workers'' uses 64 partitions, but the request has 32.'
         code: limit-mismatch
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
@@ -13123,17 +13574,17 @@ components:
         type: /problems/group-full
         title: The group is full
         status: 409
-        detail: 'The group ''workers'' is full: it may have 1000 members.'
+        detail: The group 'workers' has reached its limit of 1000 members.
         code: group-full
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
     name-taken:
-      summary: The name is another principal's
+      summary: The name is used by another principal
       value:
         type: /problems/name-taken
-        title: The name is another principal's
+        title: The name is used by another principal
         status: 409
-        detail: Another principal is 'worker-3' in 'workers'. Take a name of your own.
+        detail: The name 'worker-3' in 'workers' is used by another principal. Choose a different name.
         code: name-taken
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     too-few-members:
@@ -13148,23 +13599,13 @@ components:
         retryAfterMs: 1000
         present:
           - worker-3
-    counter-out-of-range:
-      summary: The counter is out of range
-      value:
-        type: /problems/counter-out-of-range
-        title: The counter is out of range
-        status: 409
-        detail: 'The counter ''invoices'' is 1000000 and stays so: the result would be out of range.'
-        code: counter-out-of-range
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        value: 1000000
     barrier-incomplete:
-      summary: Not all participants came in time
+      summary: Not all participants arrived in time
       value:
         type: /problems/barrier-incomplete
-        title: Not all participants came in time
+        title: Not all participants arrived in time
         status: 409
-        detail: At the barrier 'start' 2 of 3 participants were there.
+        detail: Only 2 of 3 participants arrived at the barrier 'start'.
         code: barrier-incomplete
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
@@ -13173,22 +13614,22 @@ components:
           - w-2
         parties: 3
     not-loaded:
-      summary: The value is not there yet
+      summary: The value is still being computed
       value:
         type: /problems/not-loaded
-        title: The value is not there yet
+        title: The value is still being computed
         status: 409
-        detail: 'Another caller computes the value ''prices'', and was not ready in time.'
+        detail: Another client is computing the value 'prices' and did not publish it in time.
         code: not-loaded
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
     rate-limited:
-      summary: Too much at once
+      summary: Rate limit exceeded
       value:
         type: /problems/rate-limited
-        title: Too much at once
+        title: Rate limit exceeded
         status: 429
-        detail: 'Of the limit ''mail'' 0 are left, which is not enough.'
+        detail: 'The rate limit ''mail'' has too few tokens: 0 remaining. Retry after retryAfterMs.'
         code: rate-limited
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 600
@@ -13197,41 +13638,31 @@ components:
         remaining: 0
         resetMs: 60000
     stale-token:
-      summary: The fencing token is too old
+      summary: The fencing token is stale
       value:
         type: /problems/stale-token
-        title: The fencing token is too old
+        title: The fencing token is stale
         status: 409
-        detail: 'At the fence ''archive'' the token 4294967338 has passed, which is higher.'
+        detail: 'A higher token, 4294967338, has already passed the fence ''archive''.'
         code: stale-token
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         highest: 4294967338
-    queue-full:
-      summary: The queue is full
-      value:
-        type: /problems/queue-full
-        title: The queue is full
-        status: 409
-        detail: 'The queue ''mails'' is full: it may have 100000 messages.'
-        code: queue-full
-        traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
     message-not-found:
-      summary: There is no such message
+      summary: The message was not found
       value:
         type: /problems/message-not-found
-        title: There is no such message
+        title: The message was not found
         status: 404
-        detail: 'The queue ''mails'' has no such message, or not any more.'
+        detail: The message does not exist in the queue 'mails'. It may have been acknowledged or deleted.
         code: message-not-found
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     message-leased:
-      summary: A consumer has the message
+      summary: The message is leased
       value:
         type: /problems/message-leased
-        title: A consumer has the message
+        title: The message is leased
         status: 409
-        detail: 'A consumer has the message; it stays as it is. To remove it all the same, ask with force=true.'
+        detail: 'The message is leased to a consumer and was not changed. To delete it anyway, use force=true.'
         code: message-leased
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     state-locked:
@@ -13249,12 +13680,12 @@ components:
         Operation: OperationTypeApply
         Created: '2026-01-31T09:15:00.000Z'
     idempotency-in-progress-503:
-      summary: The first request with this key is still being served
+      summary: A request with this idempotency key is in progress
       value:
         type: /problems/idempotency-in-progress
-        title: The first request with this key is still being served
+        title: A request with this idempotency key is in progress
         status: 503
-        detail: The first request with this key is still being served.
+        detail: An earlier request with this idempotency key is still in progress. Retry later to get its result.
         code: idempotency-in-progress
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
@@ -13268,38 +13699,36 @@ security:
   - { }
 tags:
   - name: Locks
-    description: 'Leased locks with fencing tokens, single ones and several at once.'
-  - name: Leases
-    description: 'Leases of all kinds, for their holders.'
-  - name: Elections
-    description: 'One of many candidates leads, and everybody sees who.'
-  - name: Semaphores
-    description: 'Leases on a limited number of permits, or on the members of a pool.'
-  - name: Groups
-    description: 'Who is there, and who does what.'
+    description: Distributed locks with leases and fencing tokens.
   - name: Counters
-    description: Counters of 64 bits.
-  - name: Barriers
-    description: 'Participants wait for one another, and go on together.'
-  - name: Configuration
-    description: 'Versioned bodies of any type, followed by many.'
-  - name: Once
-    description: 'One computes a value, the others get it: a cache''s guard against a stampede.'
-  - name: Rate limits
-    description: 'How often something may happen, over all instances.'
-  - name: Fences
-    description: For resources that cannot remember the highest fencing token.
+    description: Atomic 64-bit counters.
   - name: Queues
-    description: Queues whose messages are leased and acknowledged.
+    description: 'Message queues with at-least-once delivery, priorities, delays and dead letters.'
+  - name: Leases
+    description: 'Renew, release, inspect and watch leases of any kind.'
+  - name: Elections
+    description: Leader election.
+  - name: Semaphores
+    description: Counting semaphores and pools of named resources.
+  - name: Groups
+    description: Group membership and partition assignment.
+  - name: Barriers
+    description: Barriers at which a fixed number of participants wait for each other.
+  - name: Configuration
+    description: A versioned key-value store with compare-and-set and watches.
+  - name: Once
+    description: 'Single-flight values that prevent cache stampedes: one client computes a value while the others wait for it.'
+  - name: Rate limits
+    description: 'Sliding windows, token buckets and calendar quotas across all instances.'
+  - name: Fences
+    description: Fencing token checks for resources that cannot store the highest token themselves.
   - name: Schedules
-    description: Put a message into a queue at each of their times.
+    description: Enqueue a message on a cron schedule or at an interval.
   - name: Transactions
-    description: 'Several changes at once, on conditions: all of them or none.'
-  - name: Idempotency
-    description: What is remembered of requests under keys.
+    description: 'Atomic, conditional changes across several resources.'
   - name: Terraform
-    description: 'States of Terraform and OpenTofu, with locks.'
+    description: An HTTP state backend with locking for Terraform and OpenTofu.
   - name: Dapr
-    description: 'Dapr''s lock API, for programs that use it already.'
+    description: A lock API compatible with Dapr's distributed lock building block.
   - name: Service
-    description: What the service tells of itself.
+    description: 'Instance status, health probes and diagnostics.'

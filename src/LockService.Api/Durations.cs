@@ -1,8 +1,10 @@
 namespace LockService.Api;
 
-/// <summary>Durations as the contract has them: whole milliseconds.</summary>
+/// <summary>Converts durations to the API's unit, whole milliseconds.</summary>
 internal static class Durations
 {
-    /// <summary>Rounded down: a caller may add what it is told to its own deadline, and must not get a later one than the real end.</summary>
+    /// <summary>
+    /// Rounds down, because a client may add the result to its lease deadline, which must never be later than the real one.
+    /// </summary>
     internal static long ToMilliseconds(this TimeSpan duration) => duration.Ticks / TimeSpan.TicksPerMillisecond;
 }

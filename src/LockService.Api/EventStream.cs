@@ -8,13 +8,13 @@ using Microsoft.AspNetCore.Http.Metadata;
 namespace LockService.Api;
 
 /// <summary>
-/// An answer of server-sent events that ends when the client disconnects, the instance shuts down, or nothing more can come. A comment every
-/// 15 s keeps proxies from closing it, and notices clients that have gone.
+/// A response of server-sent events. It ends when the client disconnects, the instance shuts down or the source is exhausted. A comment is
+/// sent after 15 s without events, to keep proxies from closing the connection and to detect disconnected clients.
 /// </summary>
-/// <param name="source">Where the events come from; disposed at the end.</param>
+/// <param name="source">The event subscription, which is disposed when the stream ends.</param>
 /// <param name="next">
-/// Waits for the next events, for the time given at most: none if nothing happened, null if nothing more will come. It may throw
-/// <see cref="StoreUnavailableException"/>, and is then asked again.
+/// Waits up to the given time for events. Returns an empty list on timeout, and null at the end of the stream. If it throws
+/// <see cref="StoreUnavailableException"/>, it is called again.
 /// </param>
 internal sealed class EventStream(IDisposable source, Func<TimeSpan, CancellationToken, Task<IReadOnlyList<SentEvent>?>> next)
     : IResult,
@@ -24,7 +24,7 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
 
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(15);
 
-    /// <summary>Between attempts to find out what was missed: a refusal may come at once, again and again.</summary>
+    /// <summary>The delay after a failed read, which prevents a busy loop while ZooKeeper is unavailable.</summary>
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
     public async Task ExecuteAsync(HttpContext httpContext)
@@ -40,8 +40,8 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
             return;
         }
 
-        // Clients that lose the connection come again after a second.
-        response.BodyWriter.Write("retry: 1000\n\n"u8);
+        IEventWriter writer = httpContext.Features.Get<IEventWriter>() ?? new ServerSentEventWriter(response.BodyWriter);
+        writer.WriteStart();
         await response.BodyWriter.FlushAsync(httpContext.RequestAborted);
         try
         {
@@ -49,12 +49,12 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
             {
                 foreach (SentEvent one in events)
                 {
-                    Write(response.BodyWriter, one);
+                    writer.Write(one);
                 }
 
                 if (events.Count == 0)
                 {
-                    response.BodyWriter.Write(":\n\n"u8);
+                    writer.WriteHeartbeat();
                 }
 
                 await response.BodyWriter.FlushAsync(httpContext.RequestAborted);
@@ -62,40 +62,63 @@ internal sealed class EventStream(IDisposable source, Func<TimeSpan, Cancellatio
         }
         catch (DrainingException)
         {
-            // The client comes again, to another instance.
+            // End the stream normally. The client reconnects to another instance.
         }
     }
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status200OK, typeof(string), [ContentType]));
 
-    /// <summary>While ZooKeeper is away there are no events, and what was missed is found out when it is back.</summary>
-    private async Task<IReadOnlyList<SentEvent>?> ReadAsync(TimeProvider clock, CancellationToken cancellation)
+    /// <summary>
+    /// Reads the next events. The stream stays open while ZooKeeper is unavailable, and the subscription catches up afterwards.
+    /// </summary>
+    private async Task<IReadOnlyList<SentEvent>?> ReadAsync(TimeProvider clock, CancellationToken cancellationToken)
     {
         try
         {
-            return await next(s_heartbeat, cancellation);
+            return await next(s_heartbeat, cancellationToken);
         }
         catch (StoreUnavailableException)
         {
-            await Task.Delay(s_retryPause, clock, cancellation);
+            await Task.Delay(s_retryPause, clock, cancellationToken);
             return [];
         }
     }
 
-    private static void Write(IBufferWriter<byte> body, SentEvent one)
+    private sealed class ServerSentEventWriter(IBufferWriter<byte> body) : IEventWriter
     {
-        // The end of a line would end the data. In JSON there are such only between its parts, where a caller has written them.
-        one.Data.AsSpan().Replace((byte)'\n', (byte)' ');
-        one.Data.AsSpan().Replace((byte)'\r', (byte)' ');
-        body.Write(Encoding.ASCII.GetBytes($"event: {one.Type}\nid: {one.Id}\ndata: "));
-        body.Write(one.Data);
-        body.Write("\n\n"u8);
+        /// <summary>Asks clients that lose the connection to reconnect after a second.</summary>
+        public void WriteStart() => body.Write("retry: 1000\n\n"u8);
+
+        public void WriteHeartbeat() => body.Write(":\n\n"u8);
+
+        public void Write(SentEvent sent)
+        {
+            // A line break would end the data field. In JSON, line breaks only occur as whitespace, inside values that a client has stored.
+            sent.Data.AsSpan().Replace((byte)'\n', (byte)' ');
+            sent.Data.AsSpan().Replace((byte)'\r', (byte)' ');
+            body.Write(Encoding.ASCII.GetBytes($"event: {sent.Type}\nid: {sent.Id}\ndata: "));
+            body.Write(sent.Data);
+            body.Write("\n\n"u8);
+        }
     }
 }
 
-/// <summary>One event as a client gets it.</summary>
-/// <param name="Type">What happened, in one word.</param>
-/// <param name="Id">The place in the stream, so that a client can go on from there later.</param>
-/// <param name="Data">JSON.</param>
+/// <summary>
+/// Frames the events of an <see cref="EventStream"/>. A transport with its own framing provides this as a request feature. It must not recognize
+/// events by the response's Content-Type or body instead: a client chooses both when it stores a configuration value.
+/// </summary>
+internal interface IEventWriter
+{
+    void WriteStart();
+
+    void WriteHeartbeat();
+
+    void Write(SentEvent sent);
+}
+
+/// <summary>One event in a stream.</summary>
+/// <param name="Type">The event's name.</param>
+/// <param name="Id">The event's id, which a client sends as Last-Event-ID to resume the stream.</param>
+/// <param name="Data">The event's data, as UTF-8 JSON.</param>
 internal readonly record struct SentEvent(string Type, string Id, byte[] Data);

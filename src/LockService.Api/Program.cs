@@ -9,7 +9,6 @@ using LockService.Api.Fences;
 using LockService.Api.Groups;
 using LockService.Api.Guards;
 using LockService.Api.Hosting;
-using LockService.Api.Idempotency;
 using LockService.Api.Leases;
 using LockService.Api.Locks;
 using LockService.Api.Mcp;
@@ -26,9 +25,7 @@ using LockService.Api.Telemetry;
 using LockService.Api.Terraform;
 using LockService.Api.Transactions;
 using LockService.Api.WebConsole;
-using LockService.Recipes;
 
-WebApplication app;
 try
 {
     if (
@@ -42,30 +39,32 @@ try
     }
 
     WebApplicationBuilder builder = ServiceDefaults.CreateBuilder(args);
-    SettingsFile.AddTo(builder);
-    ApiOptions options = SettingsReader.Read(builder.Configuration, args);
-    builder.AddLogs(options);
-    builder.AddKestrel(options);
-    builder.AddAccess(options.Access);
-    builder.AddCoordination(options);
-    builder.AddGuards(options.Guards);
+    builder.Services.AddSettings(args);
+    builder.AddLogs();
+    builder.AddKestrel();
+    builder.AddAccess();
+    builder.AddCoordination();
+    builder.AddGuards();
     builder.AddSockets();
+    builder.AddHealthProbes();
     builder.AddTelemetry();
     builder.AddContractJson();
     builder.AddContractDocument();
 
-    app = builder.Build();
-    // Another processor opens the store meanwhile.
-    Task opening = Task.Run(app.Services.GetRequiredService<Coordination>);
+    WebApplication app = builder.Build();
+    app.Services.ValidateSettings();
+    SettingsFile.AddTo(app);
+
     app.UseCallers();
+    app.UsePathBase(app.Services.GetOptions<ServerOptions>().Prefix);
     app.UseSockets();
-    app.UseTraces();
     app.UseMiddleware<Audit>();
     app.UseMiddleware<RequestConventions>();
     app.UseMiddleware<BrowserGuard>();
-    app.UseIdentities(options.Access);
+    app.UseIdentities();
     app.UseMiddleware<CallerShares>();
-    app.UsePermissions(options.Access);
+    app.UsePermissions();
+
     app.MapLocks();
     app.MapLeases();
     app.MapMultiLocks();
@@ -81,7 +80,6 @@ try
     app.MapQueues();
     app.MapSchedules();
     app.MapTransactions();
-    app.MapIdempotency();
     app.MapTerraform();
     app.MapDapr();
     app.MapSocket();
@@ -92,13 +90,10 @@ try
     app.MapConsole();
     app.MapSwagger();
 
-    await opening;
-    await app.StartAsync();
+    await app.RunWithShutdownDeadlineAsync();
+    return 0;
 }
-catch (Exception e) when (StartupException.From(e) is { } mistakes)
+catch (Exception e) when (StartupException.From(e) is { } failure)
 {
-    return mistakes.Report();
+    return failure.Report();
 }
-
-StartupException? refusal = await app.ServeAsync();
-return refusal?.Report() ?? 0;

@@ -4,15 +4,17 @@ using Microsoft.AspNetCore.Http.Features.Authentication;
 
 namespace LockService.Api;
 
-/// <summary>Who makes a request. <see cref="HttpContext.User"/> would make up a user without a name for each request that has none.</summary>
+/// <summary>
+/// Reads the client's identity without <see cref="HttpContext.User"/>, which allocates an anonymous user for every unauthenticated request.
+/// </summary>
 internal static class RequestCaller
 {
     extension(HttpContext context)
     {
-        /// <summary>Who the caller has proved to be, and what they may do; null if nobody has asked.</summary>
+        /// <summary>The authenticated client's identity and permissions, or null if the client is not authenticated.</summary>
         internal CallerIdentity? Caller => IdentityOf(context) as CallerIdentity;
 
-        /// <summary>The name of that caller.</summary>
+        /// <summary>The authenticated client's name, or null.</summary>
         internal string? Principal => IdentityOf(context)?.Name;
     }
 

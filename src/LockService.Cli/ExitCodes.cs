@@ -1,23 +1,26 @@
 namespace LockService.Cli;
 
-/// <summary>What <c>lockctl</c> itself says with its exit code; any other one is the job's own.</summary>
+/// <summary>The exit codes of <c>lockctl</c> itself. They follow <c>sysexits.h</c>, <c>timeout</c> and the shell.</summary>
 internal static class ExitCodes
 {
-    /// <summary>It was not free in time, or there is no such thing.</summary>
-    internal const int NotFree = 75;
+    /// <summary>The resource does not exist (<c>EX_NOINPUT</c>). Retrying will not help.</summary>
+    internal const int NotFound = 66;
 
-    /// <summary>The lease was in danger, and the job was ended.</summary>
+    /// <summary>The lock is held, the queue is empty or the rate limit is exhausted (<c>EX_TEMPFAIL</c>). Try again later.</summary>
+    internal const int TryAgain = 75;
+
+    /// <summary>The lease was lost. If a job was running, it was stopped.</summary>
     internal const int Lost = 124;
 
-    /// <summary>Something failed: the command line is wrong, the service refuses or is away.</summary>
+    /// <summary>The command line is invalid, or the service rejected the request or was unavailable.</summary>
     internal const int Failed = 125;
 
-    /// <summary>The job's program cannot be run.</summary>
-    internal const int NotRunnable = 126;
+    /// <summary>The job's program exists but cannot be executed.</summary>
+    internal const int NotExecutable = 126;
 
-    /// <summary>There is no such program.</summary>
-    internal const int NotFound = 127;
+    /// <summary>The job's program does not exist.</summary>
+    internal const int ProgramNotFound = 127;
 
-    /// <summary>Added to the number of the signal that ended it.</summary>
+    /// <summary>Added to the number of the signal that ended the process.</summary>
     internal const int Signal = 128;
 }

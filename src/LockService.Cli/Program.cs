@@ -5,12 +5,56 @@ using LockService.Cli.Commands;
 using LockService.Cli.Jobs;
 using LockService.Cli.Output;
 using LockService.Client;
+using LockService.Contracts;
 
 namespace LockService.Cli;
 
-/// <summary>The command line of the service.</summary>
+/// <summary>The entry point: builds the command tree, runs one command, and maps failures to exit codes.</summary>
 internal static class Program
 {
+    /// <summary>Builds the command tree. Commands on resources are a noun followed by a verb of the HTTP API.</summary>
+    internal static RootCommand CreateRoot()
+    {
+        CommandGroup[] groups =
+        [
+            new("Main commands", [RunCommand.Create(), LockCommand.Create(), CounterCommand.Create(), QueueCommand.Create()]),
+            new(
+                "Other resources",
+                [
+                    ElectionCommand.Create(),
+                    SemaphoreCommand.Create(),
+                    GroupCommand.Create(),
+                    BarrierCommand.Create(),
+                    RateLimitCommand.Create(),
+                    ScheduleCommand.Create(),
+                    ConfigCommand.Create(),
+                ]
+            ),
+            new("Diagnostics", [StatusCommand.Create(), OwnerCommand.Create(), AuditCommand.Create(), BenchCommand.Create()]),
+            new(
+                "Local tools",
+                [ServeCommand.Create(), BackupCommands.CreateBackup(), BackupCommands.CreateRestore(), CompletionCommand.Create()]
+            ),
+        ];
+        var root = new RootCommand("The command-line client for LockService: distributed locks, counters and queues.")
+        {
+            CommonOptions.Url,
+            CommonOptions.Json,
+        };
+        foreach (Command command in groups.SelectMany(group => group.Commands))
+        {
+            root.Add(command);
+        }
+
+        HelpOption help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new HelpPage(groups);
+
+        // The Windows-style aliases would show up in shell completions.
+        help.Aliases.Remove("/h");
+        help.Aliases.Remove("/?");
+        return root;
+    }
+
     private static async Task<int> Main(string[] arguments)
     {
         if (arguments is [Guardian.Command, .. var job])
@@ -18,73 +62,57 @@ internal static class Program
             return Guardian.Run(job);
         }
 
-        var root = new RootCommand("Locks, elections, semaphores, queues and configuration of LockService.")
+        // Response files are off: an argument that starts with @ is a name, not a file to read further arguments from.
+        // Bundling is off too, so that an id that starts with -h is not read as the help option.
+        var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
+        ParseResult parsed = CreateRoot().Parse(arguments is [] or ["help"] ? ["--help"] : arguments, parser);
+        if (parsed.Action is ParseErrorAction)
         {
-            Shared.Url,
-            Shared.Json,
-            RunCommand.New(),
-            ElectCommand.New(),
-            SemaphoreCommand.New(),
-            WorkerCommand.New(),
-            QueueCommand.New(),
-            ListCommand.New(),
-            GetCommand.New(),
-            WatchCommand.New(),
-            ForceReleaseCommand.New(),
-            OperatorCommands.NewDepose(),
-            OperatorCommands.NewResetRateLimit(),
-            OperatorCommands.NewRemoveMember(),
-            OperatorCommands.NewOpenBarrier(),
-            CounterCommand.New(),
-            RateLimitCommand.New(),
-            ConfigCommand.New(),
-            ScheduleCommand.New(),
-            OwnerCommand.New(),
-            AuditCommand.New(),
-            TopCommand.New(),
-            ServeCommand.New(),
-            BackupCommands.NewBackup(),
-            BackupCommands.NewRestore(),
-            BenchCommand.New(),
-            CompletionCommand.New(),
-        };
-        // What only Windows knows would be among the completions.
-        HelpOption help = root.Options.OfType<HelpOption>().Single();
-        help.Aliases.Remove("/h");
-        help.Aliases.Remove("/?");
-        ParseResult parsed = root.Parse(arguments.Length > 0 ? arguments : ["--help"]);
-        if (parsed.Errors.Count > 0 && ForeignCommand.HintFor(arguments, root) is { } hint)
-        {
-            ErrorOutput.Write(hint);
+            ErrorOutput.Write(UsageError.Describe(parsed));
             return ExitCodes.Failed;
-        }
-
-        if (parsed.Action is ParseErrorAction mistake)
-        {
-            mistake.ShowHelp = false;
         }
 
         try
         {
-            // Signals are the commands' own affair: a job may take its time to end.
+            // Commands handle signals themselves, because a job may need any amount of time to shut down.
             var settings = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
-            int exitCode = await parsed.InvokeAsync(settings);
-            return parsed.Errors.Count > 0 ? ExitCodes.Failed : exitCode;
+            return await parsed.InvokeAsync(settings);
         }
-        catch (LockServiceException e) when (parsed.GetValue(Shared.Json))
+        catch (LockServiceException e)
         {
-            Console.Error.WriteLine(Row.Of(e.Problem).Json);
-            return ExitCodes.Failed;
+            Report(e, parsed.GetValue(CommonOptions.Json));
+            return ExitCodeFor(e.Problem);
         }
-        catch (LockServiceException e) when (e.Code == LockServiceException.Unreachable)
-        {
-            ErrorOutput.Write($"{e.Problem.Detail} --url or ${LockServiceOptions.UrlVariable} says where it is.");
-            return ExitCodes.Failed;
-        }
-        catch (Exception e) when (e is LockServiceException or ArgumentException or IOException or InvalidOperationException)
+        catch (Exception e)
+            when (e is ArgumentException or FormatException or IOException or UnauthorizedAccessException or InvalidOperationException)
         {
             ErrorOutput.Write(e.Message);
             return ExitCodes.Failed;
         }
     }
+
+    private static void Report(LockServiceException failure, bool asJson)
+    {
+        if (asJson)
+        {
+            Console.Error.WriteLine(Row.Of(failure.Problem).Json);
+        }
+        else if (failure.Code == LockServiceException.Unreachable)
+        {
+            ErrorOutput.Write($"{failure.Problem.Detail} Set its address with --url or ${LockServiceOptions.UrlVariable}.");
+        }
+        else
+        {
+            ErrorOutput.Write(failure.Message);
+        }
+    }
+
+    private static int ExitCodeFor(Problem problem) =>
+        problem switch
+        {
+            { Code: ErrorCodes.NotFound or Contracts.Queues.QueueErrorCodes.MessageNotFound } => ExitCodes.NotFound,
+            { Code: ErrorCodes.LeaseLost } => ExitCodes.Lost,
+            { Code: Contracts.Locks.LockErrorCodes.Held } => ExitCodes.TryAgain,
+            _ => ExitCodes.Failed,
+        };
 }

@@ -1,21 +1,21 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Audit;
 
 namespace LockService.Client;
 
-/// <summary>Who did what: for operators. It is what the instance that answers remembers since its start.</summary>
+/// <summary>The audit log. Each instance keeps only the requests that it has handled since it started.</summary>
 public class Audit
 {
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Audit() { }
 
     internal Audit(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>The newest requests that changed something, or were refused because of who asked.</summary>
-    /// <exception cref="LockServiceException">The caller may not see that; or the service refused, or was away for too long.</exception>
-    public virtual async Task<IReadOnlyList<AuditItem>> ListAsync(AuditFilter? filter = null, CancellationToken cancellation = default)
+    /// <summary>Lists the requests that changed something or were denied, newest first.</summary>
+    /// <exception cref="LockServiceException">The caller lacks the permission, or the request failed.</exception>
+    public virtual async Task<IReadOnlyList<AuditItem>> ListAsync(AuditFilter? filter = null, CancellationToken cancellationToken = default)
     {
         filter ??= new AuditFilter();
         string path = ResourcePath.WithQuery(
@@ -27,28 +27,28 @@ public class Audit
             ("until", filter.Until?.ToString("O")),
             ("limit", $"{filter.Limit}")
         );
-        return (await _calls.ReadAsync<AuditReply>(path, cancellation).ConfigureAwait(false)).Items;
+        return (await _calls.ReadAsync<AuditReply>(path, cancellationToken).ConfigureAwait(false)).Items;
     }
 }
 
-/// <summary>Which requests are looked for.</summary>
+/// <summary>Selects audit entries.</summary>
 public sealed record AuditFilter
 {
-    /// <summary>The kind of resource, as in its route: <c>locks</c>. Default: all.</summary>
+    /// <summary>The kind of resource as it appears in routes, such as <c>locks</c>. Default: all kinds.</summary>
     public string? Kind { get; init; }
 
-    /// <summary>The resource; needs a kind. Default: all.</summary>
+    /// <summary>The resource's name. Requires <see cref="Kind"/>. Default: all names.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Who asked. Default: everybody.</summary>
+    /// <summary>The authenticated caller. Default: all callers.</summary>
     public string? Principal { get; init; }
 
-    /// <summary>When it was at the earliest. Default: any time.</summary>
+    /// <summary>The earliest time to include. Default: no limit.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>When it was at the latest. Default: any time.</summary>
+    /// <summary>The latest time to include. Default: no limit.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>How many at most. Default 100, range 1 to 1,000.</summary>
+    /// <summary>The maximum number of entries. Default 100, range 1 to 1,000.</summary>
     public int Limit { get; init; } = 100;
 }

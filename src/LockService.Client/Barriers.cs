@@ -1,85 +1,91 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Barriers;
 
 namespace LockService.Client;
 
-/// <summary>Participants wait for each other, and go on together.</summary>
+/// <summary>Barriers, at which participants wait until all of them have arrived.</summary>
 public class Barriers
 {
     private readonly ServiceCaller _calls = null!;
     private readonly EventStream _events = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Barriers() { }
 
     internal Barriers(ServiceCaller calls, EventStream events) => (_calls, _events) = (calls, events);
 
-    /// <summary>Comes to a barrier, and waits for the others, for <see cref="ArriveRequest.WaitMs"/> at most.</summary>
-    /// <returns>Who goes on together.</returns>
+    /// <summary>Arrives at a barrier and waits for the other participants, for up to <see cref="ArriveRequest.WaitMs"/>.</summary>
+    /// <returns>The participants that were released together.</returns>
     /// <exception cref="LockServiceException">
-    /// They did not all come in time, or an operator has sent all away: then <see cref="LockServiceException.Problem"/> is a <see cref="BarrierIncompleteProblem"/>. Or the service
-    /// refused, or was away for too long.
+    /// The wait ended first or the barrier was broken (<see cref="BarrierIncompleteProblem"/>), or the request failed.
     /// </exception>
-    public virtual async Task<GenerationReply> ArriveAsync(string name, ArriveRequest request, CancellationToken cancellation = default) =>
-        (await SendAsync(name, request, cancellation).ConfigureAwait(false)).Read<GenerationReply>();
+    public virtual async Task<GenerationReply> ArriveAsync(
+        string name,
+        ArriveRequest request,
+        CancellationToken cancellationToken = default
+    ) => (await SendAsync(name, request, cancellationToken).ConfigureAwait(false)).Read<GenerationReply>();
 
-    /// <summary>Comes to a barrier, and waits for the others, for <see cref="ArriveRequest.WaitMs"/> at most.</summary>
-    /// <returns>Who goes on together; null if they did not all come in time, or an operator has sent all away.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual async Task<GenerationReply?> TryArriveAsync(string name, ArriveRequest request, CancellationToken cancellation = default)
+    /// <summary>Arrives at a barrier and waits for the other participants, for up to <see cref="ArriveRequest.WaitMs"/>.</summary>
+    /// <returns>The participants that were released together; null if the wait ended first or the barrier was broken.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual async Task<GenerationReply?> TryArriveAsync(
+        string name,
+        ArriveRequest request,
+        CancellationToken cancellationToken = default
+    )
     {
-        Answer answer = await SendAsync(name, request, cancellation).ConfigureAwait(false);
-        return answer.IsUnless(BarrierErrorCodes.Incomplete) ? answer.Read<GenerationReply>() : null;
+        CallResult result = await SendAsync(name, request, cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(BarrierErrorCodes.Incomplete) ? result.Read<GenerationReply>() : null;
     }
 
-    /// <summary>Who is there.</summary>
-    public virtual Task<BarrierReply> GetAsync(string name, CancellationToken cancellation = default) =>
-        _calls.ReadAsync<BarrierReply>(ResourcePath.Of("barriers", name), cancellation);
+    /// <summary>Reads which participants are waiting at a barrier.</summary>
+    public virtual Task<BarrierReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadAsync<BarrierReply>(ResourcePath.Of("barriers", name), cancellationToken);
 
-    /// <summary>The barriers at which somebody waits, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<WaitingBarrierReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
+    /// <summary>Lists the barriers that have waiting participants, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<WaitingBarrierReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _calls.ListAsync<BarrierListReply, WaitingBarrierReply>(
             "/v1/barriers",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>Lets all go on who wait, although others are missing: for operators.</summary>
-    /// <param name="name">The barrier.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    public virtual Task OpenAsync(string name, string? reason = null, CancellationToken cancellation = default) =>
-        EndAsync(HttpMethod.Post, $"{ResourcePath.Of("barriers", name)}/open", reason, cancellation);
+    /// <summary>Releases the waiting participants even though some are missing. Requires the admin permission.</summary>
+    /// <param name="name">The barrier's name.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual Task OpenAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
+        EndAsync(HttpMethod.Post, $"{ResourcePath.Of("barriers", name)}/open", reason, cancellationToken);
 
-    /// <summary>Sends all away who wait, who are told that others were missing: for operators.</summary>
-    /// <param name="name">The barrier.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    public virtual Task BreakAsync(string name, string? reason = null, CancellationToken cancellation = default) =>
-        EndAsync(HttpMethod.Delete, ResourcePath.Of("barriers", name), reason, cancellation);
+    /// <summary>Fails every waiting participant with <c>barrier-incomplete</c>. Requires the admin permission.</summary>
+    /// <param name="name">The barrier's name.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual Task BreakAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
+        EndAsync(HttpMethod.Delete, ResourcePath.Of("barriers", name), reason, cancellationToken);
 
-    /// <summary>Follows the barrier, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<BarrierReply, BarrierEventReply>> FollowAsync(
+    /// <summary>Streams the barrier's state and then its events until cancelled. Reconnects after any outage.</summary>
+    public virtual IAsyncEnumerable<ServiceEvent<BarrierReply, BarrierEventReply>> WatchAsync(
         string name,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<BarrierReply, BarrierEventReply>($"{ResourcePath.Of("barriers", name)}/events", cancellation);
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<BarrierReply, BarrierEventReply>($"{ResourcePath.Of("barriers", name)}/events", cancellationToken);
 
-    private Task<Answer> SendAsync(string name, ArriveRequest request, CancellationToken cancellation)
+    private Task<CallResult> SendAsync(string name, ArriveRequest request, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
         return _calls.SendAsync(
             Call.Post($"{ResourcePath.Of("barriers", name)}/arrive", request, TimeSpan.FromMilliseconds(request.WaitMs)),
-            cancellation
+            cancellationToken
         );
     }
 
-    private async Task EndAsync(HttpMethod method, string path, string? reason, CancellationToken cancellation) =>
+    private async Task EndAsync(HttpMethod method, string path, string? reason, CancellationToken cancellationToken) =>
         (
             await _calls
-                .SendAsync(Call.Change(method, ResourcePath.WithQuery(path, ("reason", reason))), cancellation)
+                .SendAsync(Call.Change(method, ResourcePath.WithQuery(path, ("reason", reason))), cancellationToken)
                 .ConfigureAwait(false)
-        ).ThrowIfRefused();
+        ).ThrowIfFailed();
 }

@@ -2,40 +2,44 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using LockService.Client.Calls;
 using LockService.Contracts;
+using LockService.Contracts.Configuration;
 
 namespace LockService.Client;
 
-/// <summary>Versioned configuration. <see cref="LockServiceConfiguration"/> makes it a part of a program's own.</summary>
+/// <summary>Versioned configuration values. To use them in <c>IConfiguration</c>, see <see cref="LockServiceConfiguration"/>.</summary>
 public class Configuration
 {
-    /// <summary>How long one request waits for a change: short enough for proxies.</summary>
+    /// <summary>The duration of one long poll, short enough for the idle timeout of a typical proxy.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Configuration() { }
 
     internal Configuration(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Sets a key.</summary>
+    /// <summary>Writes a key, optionally as a compare-and-set.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="body">Up to 32 MiB.</param>
-    /// <param name="condition">The <see cref="ConfigBody.Tag"/> that the key must have; empty if it must not exist; null for none.</param>
-    /// <param name="contentType">What the body is; null lets the service see whether it is JSON.</param>
-    /// <param name="comment">Why, for the history.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <returns>Null if the key was not as the condition says.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
+    /// <param name="body">The value, at most 32 MiB.</param>
+    /// <param name="condition">
+    /// The <see cref="ConfigBody.ETag"/> that the key must have; empty if it must not exist; null for no condition.
+    /// </param>
+    /// <param name="contentType">The value's media type; null lets the service detect JSON.</param>
+    /// <param name="comment">A comment for the key's history.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>The new version; null if the condition did not hold.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual async Task<ConfigReply?> TryPutAsync(
         string key,
         byte[] body,
         string? condition = null,
         string? contentType = null,
         string? comment = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
+        ArgumentNullException.ThrowIfNull(body);
         Call call = Call.Change(HttpMethod.Put, ResourcePath.WithQuery(ResourcePath.Of("config", key), ("comment", comment))) with
         {
             Body = body,
@@ -47,22 +51,25 @@ public class Configuration
                 _ => ("If-Match", condition),
             },
         };
-        Answer answer = await _calls.SendAsync(call, cancellation).ConfigureAwait(false);
-        return answer.IsUnless(ErrorCodes.PreconditionFailed) ? answer.Read<ConfigReply>() : null;
+        CallResult result = await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.PreconditionFailed) ? result.Read<ConfigReply>() : null;
     }
 
-    /// <summary>A key's body; null if there is no such key.</summary>
-    public virtual Task<ConfigBody?> FindAsync(string key, CancellationToken cancellation = default) =>
-        ReadAsync(ResourcePath.Of("config", key), cancellation);
+    /// <summary>Reads a key's value, or returns null if the key does not exist.</summary>
+    public virtual Task<ConfigBody?> GetAsync(string key, CancellationToken cancellationToken = default) =>
+        ReadAsync(ResourcePath.Of("config", key), cancellationToken);
 
-    /// <summary>The body of an earlier version; null if it is not kept. Its tag fits no change.</summary>
-    public virtual Task<ConfigBody?> FindVersionAsync(string key, long version, CancellationToken cancellation = default) =>
-        ReadAsync(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("version", $"{version}")), cancellation);
+    /// <summary>Reads an earlier version, or returns null if it is no longer kept. Its ETag cannot be used as a condition.</summary>
+    public virtual Task<ConfigBody?> GetVersionAsync(string key, long version, CancellationToken cancellationToken = default) =>
+        ReadAsync(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("version", $"{version}")), cancellationToken);
 
-    /// <summary>Follows a key until the reader stops: its body as it is, and then each other one; null while there is none. One that lasts for a moment only may be left out.</summary>
-    public virtual async IAsyncEnumerable<ConfigBody?> FollowAsync(
+    /// <summary>
+    /// Streams a key's current value and then each new value until cancelled, with null while the key does not exist. A short-lived value
+    /// may be skipped. Outages are retried without a limit.
+    /// </summary>
+    public virtual async IAsyncEnumerable<ConfigBody?> WatchAsync(
         string key,
-        [EnumeratorCancellation] CancellationToken cancellation = default
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
         ConfigBody? known = null;
@@ -72,16 +79,16 @@ public class Configuration
                 ResourcePath.WithQuery(ResourcePath.Of("config", key), ("waitMs", $"{(long)wait.TotalMilliseconds}")),
                 wait
             );
-            Answer answer = await _calls
-                .SendAsync(known is null ? call : call with { Header = ("If-None-Match", known.Tag) }, cancellation)
+            CallResult result = await _calls
+                .SendUntilCancelledAsync(known is null ? call : call with { Header = ("If-None-Match", known.ETag) }, cancellationToken)
                 .ConfigureAwait(false);
-            if (answer.Problem?.Status == (int)HttpStatusCode.NotModified)
+            if (result.Problem?.Status == (int)HttpStatusCode.NotModified)
             {
                 continue;
             }
 
-            ConfigBody? next = answer.IsUnless(ErrorCodes.NotFound) ? ToBody(answer) : null;
-            if (next?.Tag != known?.Tag || wait == TimeSpan.Zero)
+            ConfigBody? next = result.SucceededUnless(ErrorCodes.NotFound) ? ToBody(result) : null;
+            if (next?.ETag != known?.ETag || wait == TimeSpan.Zero)
             {
                 known = next;
                 yield return next;
@@ -89,62 +96,64 @@ public class Configuration
         }
     }
 
-    /// <summary>The versions of a key that are kept, the newest first.</summary>
-    /// <exception cref="LockServiceException">There is no such key; or the service refused, or was away for too long.</exception>
-    public virtual async Task<IReadOnlyList<ConfigReply>> GetHistoryAsync(string key, CancellationToken cancellation = default) =>
-        (await _calls.ReadAsync<ConfigHistoryReply>($"{ResourcePath.Of("config", key)}/history", cancellation).ConfigureAwait(false)).Items;
+    /// <summary>Lists the versions of a key that are still kept, newest first.</summary>
+    /// <exception cref="LockServiceException">The key does not exist, or the request failed.</exception>
+    public virtual async Task<IReadOnlyList<ConfigReply>> GetHistoryAsync(string key, CancellationToken cancellationToken = default) =>
+        (
+            await _calls.ReadAsync<ConfigHistoryReply>($"{ResourcePath.Of("config", key)}/history", cancellationToken).ConfigureAwait(false)
+        ).Items;
 
-    /// <summary>Makes an earlier version the newest one.</summary>
+    /// <summary>Writes the value of an earlier version as a new version.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="version">The version, as its history tells it.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <exception cref="LockServiceException">It is not kept; or the service refused, or was away for too long.</exception>
+    /// <param name="version">A version from the key's history.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="LockServiceException">That version is no longer kept, or the request failed.</exception>
     public virtual async Task<ConfigReply> RollBackAsync(
         string key,
         long version,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("config", key)}/rollback", ("reason", reason));
         return (
-            await _calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellation).ConfigureAwait(false)
+            await _calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellationToken).ConfigureAwait(false)
         ).Read<ConfigReply>();
     }
 
-    /// <summary>Removes a key with its history.</summary>
-    /// <returns>False if there was none.</returns>
-    public virtual Task<bool> RemoveAsync(string key, string? reason = null, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("reason", reason)), cancellation);
+    /// <summary>Deletes a key and its history.</summary>
+    /// <returns>False if the key did not exist.</returns>
+    public virtual Task<bool> RemoveAsync(string key, string? reason = null, CancellationToken cancellationToken = default) =>
+        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("reason", reason)), cancellationToken);
 
-    /// <summary>The keys, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="withValues">Whether each comes with its body.</param>
-    /// <param name="cancellation">Stops reading.</param>
+    /// <summary>Lists keys, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="withValues">Whether to include values of up to 512 KiB.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
     public virtual ResourceList<ConfigItem> ListAsync(
         string prefix = "",
         bool withValues = false,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     ) =>
         _calls.ListAsync<ConfigListReply, ConfigItem>(
             withValues ? "/v1/config?values=true" : "/v1/config",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 
-    private async Task<ConfigBody?> ReadAsync(string path, CancellationToken cancellation)
+    private async Task<ConfigBody?> ReadAsync(string path, CancellationToken cancellationToken)
     {
-        Answer answer = await _calls.SendAsync(Call.Get(path), cancellation).ConfigureAwait(false);
-        return answer.IsUnless(ErrorCodes.NotFound) ? ToBody(answer) : null;
+        CallResult result = await _calls.SendAsync(Call.Get(path), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.NotFound) ? ToBody(result) : null;
     }
 
-    private static ConfigBody ToBody(Answer answer) => new(answer.Body, answer.ContentType ?? "", answer.Headers!.ETag!.Tag);
+    private static ConfigBody ToBody(CallResult result) => new(result.Body, result.ContentType ?? "", result.Headers!.ETag!.Tag);
 }
 
-/// <summary>The body of a configuration key.</summary>
-/// <param name="Bytes">As it was put.</param>
-/// <param name="ContentType">What it is.</param>
-/// <param name="Tag">The state of the key, for the condition of a change.</param>
-public sealed record ConfigBody(byte[] Bytes, string ContentType, string Tag);
+/// <summary>The value of a configuration key.</summary>
+/// <param name="Bytes">The value, exactly as it was written.</param>
+/// <param name="ContentType">Its media type.</param>
+/// <param name="ETag">Identifies this version, for use as the condition of a write.</param>
+public sealed record ConfigBody(byte[] Bytes, string ContentType, string ETag);

@@ -1,55 +1,70 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Counters;
 
 namespace LockService.Client;
 
-/// <summary>Counters of 64 bits. Each change happens once, however often it had to be sent.</summary>
+/// <summary>Atomic 64-bit counters. Each change is applied exactly once, even if it is retried.</summary>
 public class Counters
 {
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Counters() { }
 
     internal Counters(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Adds to a counter, which is made if it does not exist.</summary>
-    /// <returns>The value after it, and the one before it.</returns>
-    /// <exception cref="LockServiceException">It would leave its bounds; or the service refused, or was away for too long.</exception>
+    /// <summary>Adds 1 to a counter. A counter that does not exist starts at 0.</summary>
+    /// <returns>The new and the previous value.</returns>
+    /// <exception cref="LockServiceException">The value would overflow, or the request failed.</exception>
+    public Task<IncrementReply> IncrementAsync(string name, CancellationToken cancellationToken = default) =>
+        IncrementAsync(name, new IncrementRequest(), cancellationToken);
+
+    /// <summary>Adds a number, which may be negative, to a counter. A counter that does not exist starts at 0.</summary>
+    /// <returns>The new and the previous value.</returns>
+    /// <exception cref="LockServiceException">The value would overflow, or the request failed.</exception>
+    public Task<IncrementReply> IncrementAsync(string name, long by, CancellationToken cancellationToken = default) =>
+        IncrementAsync(name, new IncrementRequest { By = by }, cancellationToken);
+
+    /// <summary>Adds to a counter, with bounds and an initial value. The other overloads call this one.</summary>
+    /// <returns>The new and the previous value.</returns>
+    /// <exception cref="LockServiceException">
+    /// The value would leave its bounds (<see cref="CounterOutOfRangeProblem"/>), or the request failed.
+    /// </exception>
     public virtual async Task<IncrementReply> IncrementAsync(
         string name,
-        IncrementRequest? request = null,
-        CancellationToken cancellation = default
+        IncrementRequest request,
+        CancellationToken cancellationToken = default
     )
     {
-        Call call = Call.Post($"{ResourcePath.Of("counters", name)}/increment", request ?? new IncrementRequest());
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<IncrementReply>();
+        ArgumentNullException.ThrowIfNull(request);
+        Call call = Call.Post($"{ResourcePath.Of("counters", name)}/increment", request);
+        return await _calls.SendAsync<IncrementReply>(call, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Sets a counter.</summary>
-    public virtual async Task<CounterReply> SetAsync(string name, long value, CancellationToken cancellation = default)
+    /// <summary>Sets a counter's value, creating the counter if necessary.</summary>
+    public virtual async Task<CounterReply> SetAsync(string name, long value, CancellationToken cancellationToken = default)
     {
         Call call = Call.Post(ResourcePath.Of("counters", name), new SetCounterRequest { Value = value }) with { Method = HttpMethod.Put };
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<CounterReply>();
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<CounterReply>();
     }
 
-    /// <summary>Removes a counter.</summary>
-    /// <returns>False if there was none.</returns>
-    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.Of("counters", name), cancellation);
+    /// <summary>Deletes a counter.</summary>
+    /// <returns>False if the counter did not exist.</returns>
+    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.RemoveAsync(ResourcePath.Of("counters", name), cancellationToken);
 
-    /// <summary>The counter; null if there is none.</summary>
-    public virtual Task<CounterReply?> FindAsync(string name, CancellationToken cancellation = default) =>
-        _calls.FindAsync<CounterReply>(ResourcePath.Of("counters", name), cancellation);
+    /// <summary>Reads a counter, or returns null if it does not exist.</summary>
+    public virtual Task<CounterReply?> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadOrNullAsync<CounterReply>(ResourcePath.Of("counters", name), cancellationToken);
 
-    /// <summary>All counters, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<CounterReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
+    /// <summary>Lists counters, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<CounterReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _calls.ListAsync<CounterListReply, CounterReply>(
             "/v1/counters",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 }

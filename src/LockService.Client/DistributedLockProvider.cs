@@ -4,11 +4,11 @@ using Medallion.Threading;
 namespace LockService.Client;
 
 /// <summary>
-/// Locks, reader-writer locks and semaphores for programs that use the library <c>DistributedLock</c>: all that changes for them is the provider. Any name will do; one
-/// that the service cannot have is replaced by a digest.
+/// Provides locks, reader-writer locks and semaphores through the interfaces of the DistributedLock library. Any string is accepted as a
+/// name: a name that the service would reject is hashed.
 /// </summary>
-/// <param name="client">The client that holds them.</param>
-/// <param name="ttl">How long others wait for a lock whose holder has crashed; 30 s if left out. Living holders renew theirs.</param>
+/// <param name="client">The client that holds the leases.</param>
+/// <param name="ttl">How long a crashed holder blocks other clients. Default 30 s.</param>
 public sealed class DistributedLockProvider(LockServiceClient client, TimeSpan? ttl = null)
     : IDistributedLockProvider,
         IDistributedReaderWriterLockProvider,

@@ -1,116 +1,166 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
+using LockService.Client.Workers;
 using LockService.Contracts;
+using LockService.Contracts.Elections;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
-/// <summary>One of many candidates leads, and all can see which one.</summary>
-public class Elections
+/// <summary>Leader election: at most one candidate leads at a time, and every client can see which.</summary>
+public partial class Elections
 {
     private readonly ServiceCaller _calls = null!;
     private readonly LeaseService _leases = null!;
     private readonly EventStream _events = null!;
+    private readonly ILogger _logger = NullLogger.Instance;
+    private readonly string _owner = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Elections() { }
 
-    internal Elections(ServiceCaller calls, LeaseService leases, EventStream events) =>
-        (_calls, _leases, _events) = (calls, leases, events);
+    internal Elections(ServiceCaller calls, LeaseService leases, EventStream events, ILogger logger, string owner) =>
+        (_calls, _leases, _events, _logger, _owner) = (calls, leases, events, logger, owner);
 
-    /// <summary>Stands in an election, and leads at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="candidate">Who stands, as others see it.</param>
-    /// <param name="options">For how long.</param>
-    /// <param name="cancellation">Stands no longer.</param>
-    /// <returns>Leadership, held until the handle is disposed.</returns>
+    internal ILogger Logger => _logger;
+
+    /// <summary>Becomes the leader, waiting for up to <see cref="LeaseOptions.Wait"/>. Candidates are served in order of arrival.</summary>
+    /// <param name="name">The election's name.</param>
+    /// <param name="options">The candidate's name, the TTL and the wait. By default the call does not wait.</param>
+    /// <param name="cancellationToken">Withdraws the candidate.</param>
+    /// <returns>The leadership. Dispose it to resign.</returns>
     /// <exception cref="LockServiceException">
-    /// Another one led for all that time: then <see cref="LockServiceException.Problem"/> is a <see cref="NotElectedProblem"/>. Or the service refused, or was away for too long.
+    /// Another candidate was still the leader when the wait ended (<see cref="NotElectedProblem"/>), or the request failed.
     /// </exception>
-    public virtual async Task<LeadHandle> LeadAsync(
+    public virtual async Task<LeadershipHandle> CampaignAsync(
         string name,
-        string candidate,
-        CandidateOptions? options = null,
-        CancellationToken cancellation = default
-    ) => (await LeadAsync(name, candidate, options ?? new CandidateOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+        CampaignOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => (await CampaignAsync(name, options ?? new CampaignOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Stands in an election, and leads at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="candidate">Who stands, as others see it.</param>
-    /// <param name="options">For how long.</param>
-    /// <param name="cancellation">Stands no longer.</param>
-    /// <returns>Leadership, held until the handle is disposed; null if another one led for all that time.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual Task<LeadHandle?> TryLeadAsync(
+    /// <summary>Becomes the leader, or returns null if another candidate is still the leader after <see cref="LeaseOptions.Wait"/>.</summary>
+    /// <param name="name">The election's name.</param>
+    /// <param name="options">The candidate's name, the TTL and the wait. By default the call does not wait.</param>
+    /// <param name="cancellationToken">Withdraws the candidate.</param>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual Task<LeadershipHandle?> TryCampaignAsync(
         string name,
-        string candidate,
-        CandidateOptions? options = null,
-        CancellationToken cancellation = default
-    ) => LeadAsync(name, candidate, options ?? new CandidateOptions(), ElectionErrorCodes.NotElected, cancellation);
+        CampaignOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => CampaignAsync(name, options ?? new CampaignOptions(), ElectionErrorCodes.NotElected, cancellationToken);
 
-    /// <summary>Who leads and who stands.</summary>
-    public virtual Task<ElectionReply> GetAsync(string name, CancellationToken cancellation = default) =>
-        _calls.ReadAsync<ElectionReply>(ResourcePath.Of("elections", name), cancellation);
+    /// <summary>
+    /// Campaigns, runs a function while this process is the leader, and campaigns again whenever leadership is lost. Outages are retried
+    /// without a limit. If the function returns or throws while still the leader, the call resigns and ends with the same outcome.
+    /// </summary>
+    /// <typeparam name="T">The function's result.</typeparam>
+    /// <param name="name">The election's name.</param>
+    /// <param name="work">
+    /// Runs once per term. Its token is cancelled when leadership is lost or the caller cancels. The next campaign starts only after the
+    /// function has ended.
+    /// </param>
+    /// <param name="options">The candidate's name and the TTL. <see cref="LeaseOptions.Wait"/> is ignored: the wait is unlimited.</param>
+    /// <param name="cancellationToken">Stops the function, waits for it to end, and resigns.</param>
+    /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
+    /// <exception cref="LockServiceException">The service rejected the campaign, for example for lack of a permission.</exception>
+    public virtual async Task<T> RunWhileLeaderAsync<T>(
+        string name,
+        Func<LeadershipHandle, CancellationToken, Task<T>> work,
+        CampaignOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        options = (options ?? new CampaignOptions()) with { Wait = Timeout.InfiniteTimeSpan };
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            LeadershipHandle leadership = await CampaignAsync(name, options, cancellationToken).ConfigureAwait(false);
+            await using (leadership.ConfigureAwait(false))
+            {
+                try
+                {
+                    Log.Elected(_logger, name, leadership.Term);
+                    return await leadership.RunAsync(stop => work(leadership, stop), cancellationToken).ConfigureAwait(false);
+                }
+                catch (LeaseLostException e) when (leadership.WasLost)
+                {
+                    Log.Lost(_logger, e.InnerException is OperationCanceledException ? null : e.InnerException, name, leadership.Term);
+                }
+            }
+        }
+    }
 
-    /// <summary>Waits for a leader of a later term; the answer has none, or the old one, if there is none in time.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="after">The term that is known; 0 for any leader.</param>
-    /// <param name="wait">10 minutes at most.</param>
-    /// <param name="cancellation">Stops waiting.</param>
-    public virtual Task<ElectionReply> WaitForLeaderAsync(
+    /// <inheritdoc cref="RunWhileLeaderAsync{T}"/>
+    public virtual Task RunWhileLeaderAsync(
+        string name,
+        Func<LeadershipHandle, CancellationToken, Task> work,
+        CampaignOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => RunWhileLeaderAsync(name, Callbacks.WithResult(work), options, cancellationToken);
+
+    /// <summary>Reads an election's leader and its waiting candidates.</summary>
+    public virtual Task<ElectionReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadAsync<ElectionReply>(ResourcePath.Of("elections", name), cancellationToken);
+
+    /// <summary>Waits for a leader with a term higher than the given one. If the wait ends first, returns the current state.</summary>
+    /// <param name="name">The election's name.</param>
+    /// <param name="after">The last known term; 0 to wait for any leader.</param>
+    /// <param name="wait">How long to wait, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    public virtual async Task<ElectionReply> WaitForLeaderAsync(
         string name,
         long after,
         TimeSpan wait,
-        CancellationToken cancellation = default
-    ) =>
-        _calls.ReadAsync<ElectionReply>(
-            ResourcePath.WithQuery(
-                ResourcePath.Of("elections", name),
-                ("after", $"{after}"),
-                ("waitMs", $"{(long)wait.TotalMilliseconds}")
-            ),
-            cancellation,
-            wait
-        );
+        CancellationToken cancellationToken = default
+    )
+    {
+        string path = ResourcePath.WithQuery(ResourcePath.Of("elections", name), ("after", $"{after}"));
+        Call CreateCall(TimeSpan part) => Call.Get(ResourcePath.WithQuery(path, ("waitMs", $"{(long)part.TotalMilliseconds}")), part);
+        bool IsTimeout(CallResult result) => result.Problem is null && (result.Read<ElectionReply>().Leader?.Term ?? 0) <= after;
 
-    /// <summary>The elections that have a leader, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<ElectionReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
+        return (await _calls.WaitAsync(wait, CreateCall, IsTimeout, cancellationToken).ConfigureAwait(false)).Read<ElectionReply>();
+    }
+
+    /// <summary>Lists the elections that have a leader, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<ElectionReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _calls.ListAsync<ElectionListReply, ElectionReply>(
             "/v1/elections",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>Ends the present leader's lease, who learns it with their next renewal. The next candidate leads.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    public virtual async Task DeposeAsync(string name, string? reason = null, CancellationToken cancellation = default)
+    /// <summary>Revokes the leader's lease, so that the next candidate takes over. Requires the admin permission.</summary>
+    /// <param name="name">The election's name.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual async Task DeposeAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
     {
         string path = ResourcePath.WithQuery(ResourcePath.Of("elections", name), ("reason", reason));
-        (await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
     }
 
-    /// <summary>Follows the election, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<ElectionReply, ElectionEventReply>> FollowAsync(
+    /// <summary>Streams the election's state and then its events until cancelled. Reconnects after any outage.</summary>
+    public virtual IAsyncEnumerable<ServiceEvent<ElectionReply, ElectionEventReply>> WatchAsync(
         string name,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<ElectionReply, ElectionEventReply>($"{ResourcePath.Of("elections", name)}/events", cancellation);
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<ElectionReply, ElectionEventReply>($"{ResourcePath.Of("elections", name)}/events", cancellationToken);
 
-    private async Task<LeadHandle?> LeadAsync(
+    private async Task<LeadershipHandle?> CampaignAsync(
         string name,
-        string candidate,
-        CandidateOptions options,
-        string? refusal,
-        CancellationToken cancellation
+        CampaignOptions options,
+        string? timeoutCode,
+        CancellationToken cancellationToken
     )
     {
         CampaignRequest Request(long waitMs) =>
             new()
             {
-                Candidate = candidate,
+                Candidate = options.Candidate ?? _owner,
                 Value = options.Value,
                 WaitMs = waitMs,
                 Priority = options.Priority,
@@ -121,60 +171,77 @@ public class Elections
                 $"{ResourcePath.Of("elections", name)}/campaign",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                refusal,
+                timeoutCode,
                 options,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
-        return granted is null ? null : new LeadHandle(_leases, granted, options.Ttl);
+        return granted is null ? null : new LeadershipHandle(_leases, granted, options.Ttl);
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Information, "Became the leader of {Election} in term {Term}.")]
+        internal static partial void Elected(ILogger logger, string election, long term);
+
+        [LoggerMessage(2, LogLevel.Warning, "Lost the leadership of {Election} in term {Term}.")]
+        internal static partial void Lost(ILogger logger, Exception? exception, string election, long term);
     }
 }
 
-/// <summary>How to stand in an election.</summary>
-public sealed record CandidateOptions : LeaseOptions
+/// <summary>Options for a campaign.</summary>
+public sealed record CampaignOptions : LeaseOptions
 {
-    /// <summary>What everybody sees of the leader, its address for instance: any JSON of at most 4 KiB. Default: none.</summary>
+    /// <summary>The name under which other clients see this candidate. Default: <see cref="LockServiceOptions.Owner"/>.</summary>
+    public string? Candidate { get; init; }
+
+    /// <summary>A JSON value of at most 4 KiB that the leader publishes, such as its address. Default: none.</summary>
     public JsonText Value { get; init; }
 }
 
-/// <summary>Leadership, while it is held.</summary>
-public class LeadHandle : LeaseHandle
+/// <summary>The leadership of an election. Disposing it resigns.</summary>
+public class LeadershipHandle : LeaseHandle
 {
     private readonly string _path = "";
 
-    internal LeadHandle(LeaseService leases, Granted<LeadershipReply> granted, TimeSpan ttl)
+    internal LeadershipHandle(LeaseService leases, Granted<LeadershipReply> granted, TimeSpan ttl)
         : base(leases, granted.Lease, granted.Reply.FencingToken, ttl) => _path = ResourcePath.Of("elections", granted.Reply.Name);
 
-    /// <summary>For tests: a handle that leads nobody.</summary>
-    /// <param name="term">Its term.</param>
-    /// <param name="lost">Makes it lost.</param>
-    public LeadHandle(long term, CancellationToken lost = default)
+    /// <summary>Creates a handle for unit tests, without a service.</summary>
+    /// <param name="term">The term.</param>
+    /// <param name="lost">Cancel this token to simulate the loss of leadership.</param>
+    public LeadershipHandle(long term, CancellationToken lost = default)
         : base(term, lost) { }
 
-    /// <summary>Rises with every leader. Hand it to everybody who takes this leader's commands, so that they refuse those of earlier ones.</summary>
+    /// <summary>
+    /// The fencing token of this leadership, higher than that of every earlier leader. Send it with your writes, so that the receiver can
+    /// reject a deposed leader.
+    /// </summary>
     public long Term => FencingToken;
 
-    /// <summary>Changes what everybody sees of the leader.</summary>
-    /// <exception cref="LeaseLostException">It leads no longer.</exception>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual async Task ProclaimAsync(JsonText value, CancellationToken cancellation = default)
+    /// <summary>Replaces the value that the leader publishes.</summary>
+    /// <exception cref="LeaseLostException">This process is no longer the leader.</exception>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual async Task ProclaimAsync(JsonText value, CancellationToken cancellationToken = default)
     {
         var request = new ProclaimRequest { LeaseId = LeaseId, Value = value };
-        Answer answer = await Leases.Calls.SendAsync(Call.Post($"{_path}/proclaim", request), cancellation).ConfigureAwait(false);
-        if (!answer.IsUnless(ErrorCodes.LeaseLost))
+        CallResult result = await Leases.Calls.SendAsync(Call.Post($"{_path}/proclaim", request), cancellationToken).ConfigureAwait(false);
+        if (!result.SucceededUnless(ErrorCodes.LeaseLost))
         {
             Lease.End();
             throw new LeaseLostException();
         }
     }
 
-    /// <summary>Hands leadership to another candidate, if it stands, and else to the first in the queue.</summary>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual async Task ResignAsync(string successor, CancellationToken cancellation = default)
+    /// <summary>
+    /// Resigns in favour of the named candidate. If that candidate is not waiting, the first one in the queue takes over.
+    /// </summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual async Task ResignAsync(string successor, CancellationToken cancellationToken = default)
     {
         var request = new ResignRequest { LeaseId = LeaseId, Successor = successor };
-        Answer answer = await Leases.Calls.SendAsync(Call.Post($"{_path}/resign", request), cancellation).ConfigureAwait(false);
-        _ = answer.IsUnless(ErrorCodes.LeaseLost);
+        CallResult result = await Leases.Calls.SendAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false);
+        _ = result.SucceededUnless(ErrorCodes.LeaseLost);
         Forget();
     }
 }

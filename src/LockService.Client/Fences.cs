@@ -1,41 +1,45 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Fences;
 
 namespace LockService.Client;
 
-/// <summary>Keep out whoever comes after a later holder, for resources that cannot compare fencing tokens themselves.</summary>
+/// <summary>Fences remember the highest fencing token seen, for storage that cannot compare tokens itself.</summary>
 public class Fences
 {
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Fences() { }
 
     internal Fences(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Passes a fence. Do it right before each write.</summary>
+    /// <summary>Checks that no higher token has passed the fence, and records this one. Call it immediately before each write.</summary>
     /// <exception cref="LockServiceException">
-    /// A higher token has passed: then <see cref="LockServiceException.Problem"/> is a <see cref="StaleTokenProblem"/>, and you must not write. Or the service refused, or was away
-    /// for too long.
+    /// A higher token has passed (<see cref="StaleTokenProblem"/>), or the request failed. Do not write in either case.
     /// </exception>
-    public virtual async Task<FenceReply> PassAsync(string resource, long fencingToken, CancellationToken cancellation = default)
+    public virtual async Task<FenceReply> PassAsync(string resource, long fencingToken, CancellationToken cancellationToken = default)
     {
         Call call = Call.Post($"{ResourcePath.Of("fences", resource)}/pass", new PassRequest { FencingToken = fencingToken });
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<FenceReply>();
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<FenceReply>();
     }
 
-    /// <summary>The fence; null if nobody has passed it.</summary>
-    public virtual Task<FenceReply?> FindAsync(string resource, CancellationToken cancellation = default) =>
-        _calls.FindAsync<FenceReply>(ResourcePath.Of("fences", resource), cancellation);
+    /// <summary>Reads a fence, or returns null if no token has passed it.</summary>
+    public virtual Task<FenceReply?> GetAsync(string resource, CancellationToken cancellationToken = default) =>
+        _calls.ReadOrNullAsync<FenceReply>(ResourcePath.Of("fences", resource), cancellationToken);
 
-    /// <summary>All fences, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<FenceReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<FenceListReply, FenceReply>("/v1/fences", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+    /// <summary>Lists fences, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<FenceReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        _calls.ListAsync<FenceListReply, FenceReply>(
+            "/v1/fences",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellationToken
+        );
 
-    /// <summary>Removes a fence, once its resource is gone.</summary>
-    /// <returns>False if there was none.</returns>
-    public virtual Task<bool> RemoveAsync(string resource, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.Of("fences", resource), cancellation);
+    /// <summary>Deletes a fence. Do this only when the resource that it protects is gone.</summary>
+    /// <returns>False if the fence did not exist.</returns>
+    public virtual Task<bool> RemoveAsync(string resource, CancellationToken cancellationToken = default) =>
+        _calls.RemoveAsync(ResourcePath.Of("fences", resource), cancellationToken);
 }

@@ -1,34 +1,35 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
-using LockService.Client.Working;
+using LockService.Client.Workers;
 using LockService.Contracts;
+using LockService.Contracts.Groups;
 
 namespace LockService.Client;
 
-/// <summary>Who is there, and who does what.</summary>
+/// <summary>Group membership and partition assignment.</summary>
 public class Groups
 {
     private readonly ServiceCaller _calls = null!;
     private readonly LeaseService _leases = null!;
     private readonly EventStream _events = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Groups() { }
 
     internal Groups(ServiceCaller calls, LeaseService leases, EventStream events) => (_calls, _leases, _events) = (calls, leases, events);
 
-    /// <summary>Joins a group. A process that restarts joins again under its name, and takes the place of its former self.</summary>
-    /// <param name="name">The group.</param>
-    /// <param name="member">This process: no other one may have that name.</param>
-    /// <param name="options">What others see of it. There is nothing to wait for.</param>
-    /// <param name="cancellation">Stops trying.</param>
-    /// <returns>The membership, which lasts until the handle is disposed.</returns>
-    /// <exception cref="LockServiceException">The group is full; or the service refused, or was away for too long.</exception>
+    /// <summary>Joins a group. A process that restarts and joins under the same member name replaces its earlier membership.</summary>
+    /// <param name="name">The group's name.</param>
+    /// <param name="member">The member's name, which must be unique to this process.</param>
+    /// <param name="options">The TTL, the weight and the data to publish. The wait does not apply.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>The membership. Dispose it to leave the group.</returns>
+    /// <exception cref="LockServiceException">The group is full, or the request failed.</exception>
     public virtual async Task<MemberHandle> JoinAsync(
         string name,
         string member,
         MemberOptions? options = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         options ??= new MemberOptions();
@@ -47,49 +48,62 @@ public class Groups
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
                 null,
                 options,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
         return new MemberHandle(_leases, granted!, options.Ttl);
     }
 
-    /// <summary>Who is there.</summary>
-    public virtual Task<GroupReply> GetAsync(string name, CancellationToken cancellation = default) =>
-        _calls.ReadAsync<GroupReply>(ResourcePath.Of("groups", name), cancellation);
+    /// <summary>Reads a group's members.</summary>
+    public virtual Task<GroupReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadAsync<GroupReply>(ResourcePath.Of("groups", name), cancellationToken);
 
-    /// <summary>The groups that have members, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<GroupReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<GroupListReply, GroupReply>("/v1/groups", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+    /// <summary>Lists the groups that have members, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<GroupReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        _calls.ListAsync<GroupListReply, GroupReply>(
+            "/v1/groups",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellationToken
+        );
 
-    /// <summary>Ends a member's lease, who learns it with their next renewal. Its work goes to others.</summary>
-    /// <param name="name">The group.</param>
-    /// <param name="member">The member.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <returns>False if there is no such member.</returns>
-    public virtual Task<bool> RemoveAsync(string name, string member, string? reason = null, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("groups", name), ("member", member), ("reason", reason)), cancellation);
-
-    /// <summary>Follows the group, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<GroupReply, GroupEventReply>> FollowAsync(
+    /// <summary>Revokes a member's lease, so that its partitions are reassigned. Requires the admin permission.</summary>
+    /// <param name="name">The group's name.</param>
+    /// <param name="member">The member's name.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>False if the group has no such member.</returns>
+    public virtual Task<bool> RemoveAsync(
         string name,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<GroupReply, GroupEventReply>($"{ResourcePath.Of("groups", name)}/events", cancellation);
+        string member,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        _calls.RemoveAsync(
+            ResourcePath.WithQuery(ResourcePath.Of("groups", name), ("member", member), ("reason", reason)),
+            cancellationToken
+        );
+
+    /// <summary>Streams the group's state and then its events until cancelled. Reconnects after any outage.</summary>
+    public virtual IAsyncEnumerable<ServiceEvent<GroupReply, GroupEventReply>> WatchAsync(
+        string name,
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<GroupReply, GroupEventReply>($"{ResourcePath.Of("groups", name)}/events", cancellationToken);
 }
 
-/// <summary>How to be a member.</summary>
+/// <summary>Options for joining a group.</summary>
 public sealed record MemberOptions : LeaseOptions
 {
-    /// <summary>What everybody sees of the member, its address for instance: any JSON of at most 4 KiB. Default: none.</summary>
+    /// <summary>A JSON value of at most 4 KiB that the member publishes, such as its address. Default: none.</summary>
     public JsonText Data { get; init; }
 
-    /// <summary>How much of the group's work it gets, compared with others. Default 1, range 1 to 1,000.</summary>
+    /// <summary>The member's share of the partitions, relative to the other members. Default 1, range 1 to 1,000.</summary>
     public int Weight { get; init; } = 1;
 }
 
-/// <summary>A membership, while it lasts.</summary>
+/// <summary>A membership in a group. Disposing it leaves the group.</summary>
 public class MemberHandle : LeaseHandle
 {
     private readonly string _path = "";
@@ -97,34 +111,37 @@ public class MemberHandle : LeaseHandle
     internal MemberHandle(LeaseService leases, Granted<MemberLeaseReply> granted, TimeSpan ttl)
         : base(leases, granted.Lease, granted.Reply.FencingToken, ttl) => _path = ResourcePath.Of("groups", granted.Reply.Name);
 
-    /// <summary>For tests: a handle without a group.</summary>
-    /// <param name="fencingToken">Its token.</param>
-    /// <param name="lost">Makes it lost.</param>
+    /// <summary>Creates a handle for unit tests, without a service.</summary>
+    /// <param name="fencingToken">The fencing token.</param>
+    /// <param name="lost">Cancel this token to simulate the loss of the membership.</param>
     public MemberHandle(long fencingToken, CancellationToken lost = default)
         : base(fencingToken, lost) { }
 
     /// <summary>
-    /// Shares work with the other members until it is cancelled or the membership is lost: each partition is one member's at a time. When one is to go to another member,
-    /// its token fires, and it goes when its work has returned.
+    /// Runs a function for each partition assigned to this member, until cancelled or until the membership is lost. Each partition has one
+    /// owner at a time: on a rebalance its token is cancelled, and it moves only after the function has ended.
     /// </summary>
-    /// <param name="partitions">Into how many partitions the work is divided: the same for all members. They count from 0.</param>
+    /// <param name="partitions">The number of partitions, the same for all members. They are numbered from 0.</param>
     /// <param name="work">
-    /// Works on a partition until its token fires. The fencing token is higher than all with which anybody had the partition before. If it returns before, the partition
-    /// stays with this member, and nobody works on it; if it fails, all work ends, and so does this call.
+    /// Processes one partition until its token is cancelled. The partition's fencing token is higher than that of every earlier owner. If
+    /// the function returns early, the partition stays assigned but idle. If it throws, all partitions stop and this call throws.
     /// </param>
-    /// <param name="cancellation">Ends the work. The partitions go to others when the membership ends.</param>
-    /// <exception cref="LeaseLostException">The membership is lost. All work has ended.</exception>
-    /// <exception cref="LockServiceException">Other members divide the work in another way; or the service refused, or was away for too long.</exception>
+    /// <param name="cancellationToken">Stops the work. The partitions are reassigned when the membership ends.</param>
+    /// <exception cref="LeaseLostException">The membership was lost. All functions have ended.</exception>
+    /// <exception cref="LockServiceException">
+    /// Other members use a different number of partitions, or the service rejected the request.
+    /// </exception>
     public virtual async Task ShareWorkAsync(
         int partitions,
         Func<AssignedPartition, CancellationToken, Task> work,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
+        ArgumentNullException.ThrowIfNull(work);
         await new PartitionWorker(Leases.Calls, $"{_path}/assignment", Lease, partitions, work)
-            .RunAsync(cancellation)
+            .RunAsync(cancellationToken)
             .ConfigureAwait(false);
-        // Callers may keep nothing but this task.
+        // The caller may keep only this task, and a collected handle would no longer be renewed.
         GC.KeepAlive(this);
     }
 }

@@ -1,15 +1,17 @@
+using System.Text.Json.Serialization;
 using LockService.Client.Leasing;
 using LockService.Contracts;
 
 namespace LockService.Client;
 
 /// <summary>
-/// Something that is held: a lock, permits, leadership, a membership. It renews itself until it is disposed, which gives it back. A handle that is forgotten instead
-/// is given up when the garbage collector finds it.
+/// A lease on a lock, permits, leadership or a group membership. It is renewed in the background until it is disposed, which releases it.
+/// Keep a reference: a handle that is garbage-collected is no longer renewed.
 /// </summary>
 /// <remarks>
-/// <see cref="Lost"/> fires before anybody else can have it, however the service, the network or this process fail. A process that was frozen may go on for an instant
-/// before it fires: so call <see cref="ThrowIfLost"/> before each step that must not happen twice, and hand <see cref="FencingToken"/> to whatever can check it.
+/// <see cref="Lost"/> is cancelled before another client can acquire the resource. A process that was paused can run for an instant before
+/// that happens, so call <see cref="ThrowIfLost"/> before each step that must not run twice, and send <see cref="FencingToken"/> to any
+/// storage that can check it.
 /// </remarks>
 public abstract class LeaseHandle : IAsyncDisposable
 {
@@ -22,7 +24,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         leases.Keep(lease, ttl, this);
     }
 
-    /// <summary>For tests: no service knows of it.</summary>
+    /// <summary>Creates a handle for unit tests, without a service.</summary>
     private protected LeaseHandle(long fencingToken, CancellationToken lost)
     {
         FencingToken = fencingToken;
@@ -36,13 +38,20 @@ public abstract class LeaseHandle : IAsyncDisposable
         lost.UnsafeRegister(static lease => ((Lease)lease!).End(), Lease);
     }
 
-    /// <summary>Rises with every grant. Hand it to what is protected, so that it can refuse an earlier holder.</summary>
+    /// <summary>
+    /// Higher than the token of every earlier exclusive grant. Send it with your writes, so that your storage can reject a client that
+    /// stalled and lost its lease.
+    /// </summary>
     public long FencingToken { get; private protected set; }
 
-    /// <summary>The secret with which other requests can name the lease, such as transactions.</summary>
+    /// <summary>The secret that identifies the lease in other requests, such as transactions. Do not log it.</summary>
+    [JsonIgnore]
     public string LeaseId => Lease.Id;
 
-    /// <summary>Fires when others may soon hold it. It does not fire when it is given back.</summary>
+    /// <summary>
+    /// Cancelled when the lease is revoked, or is about to expire because renewals have failed. Disposing the handle does not cancel it.
+    /// </summary>
+    [JsonIgnore]
     public CancellationToken Lost
     {
         get
@@ -52,20 +61,31 @@ public abstract class LeaseHandle : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether it is held at this moment, by the clock: also right when the process or the machine slept.</summary>
+    /// <summary>
+    /// Whether the lease is held now. This reads the clock, so it is accurate even directly after a pause or a system sleep.
+    /// </summary>
     public bool IsHeld => _released == 0 && Lease.IsHeld;
 
-    /// <summary>For how long nobody else can have it, at least, if no further renewal gets through. It is lost before, by the margin.</summary>
+    /// <summary>
+    /// The time until the lease can expire if no further renewal succeeds. <see cref="Lost"/> is cancelled
+    /// <see cref="LeaseOptions.Margin"/> earlier.
+    /// </summary>
     public TimeSpan Remaining => Lease.Remaining;
 
     internal Lease Lease { get; }
 
-    /// <exception cref="NotSupportedException">The handle is a test's own.</exception>
-    private protected LeaseService Leases =>
-        _leases ?? throw new NotSupportedException("No service knows of this handle. Override what your test calls.");
+    /// <summary>Whether the lease was lost, as opposed to released by its holder.</summary>
+    internal bool WasLost => _released == 0 && !Lease.IsHeld;
 
-    /// <summary>Makes sure that it is held.</summary>
-    /// <exception cref="LeaseLostException">It is not.</exception>
+    /// <exception cref="NotSupportedException">The handle was created for a unit test.</exception>
+    private protected LeaseService Leases =>
+        _leases
+        ?? throw new NotSupportedException(
+            "This handle was created for a test and has no service. Override the method that your test calls."
+        );
+
+    /// <summary>Throws unless the lease is held now.</summary>
+    /// <exception cref="LeaseLostException">The lease was lost or has been released.</exception>
     public void ThrowIfLost()
     {
         if (!IsHeld)
@@ -74,7 +94,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives it back, so that the next one gets it at once. If the service is away, it ends by itself: that is no error.</summary>
+    /// <summary>Releases the lease. Never throws: if the service is unavailable, the failure is logged and the lease expires.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _released, 1) == 0 && _leases is not null)
@@ -85,7 +105,28 @@ public abstract class LeaseHandle : IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Gives it back in the background: nobody uses it any more who could wait for that.</summary>
+    /// <summary>Describes the handle for logs. The secret <see cref="LeaseId"/> is left out.</summary>
+    public override string ToString() => $"{GetType().Name} {{ FencingToken = {FencingToken}, IsHeld = {IsHeld} }}";
+
+    /// <summary>Runs work with a token that is cancelled when the lease is lost or the caller cancels.</summary>
+    /// <exception cref="LeaseLostException">The lease was lost before the work ended, whether the work then returned or threw.</exception>
+    internal async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Lost);
+        T result;
+        try
+        {
+            result = await work(stop.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (WasLost && e is not LeaseLostException)
+        {
+            throw new LeaseLostException(e);
+        }
+
+        return WasLost ? throw new LeaseLostException() : result;
+    }
+
+    /// <summary>Releases the lease in the background. Called from a finalizer, which cannot wait.</summary>
     internal void Abandon()
     {
         if (Interlocked.Exchange(ref _released, 1) == 0)
@@ -94,7 +135,7 @@ public abstract class LeaseHandle : IAsyncDisposable
         }
     }
 
-    /// <summary>Notes that it was given back in another way.</summary>
+    /// <summary>Stops renewing a lease that another request has already ended.</summary>
     private protected void Forget()
     {
         _released = 1;

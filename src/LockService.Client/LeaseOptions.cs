@@ -2,44 +2,44 @@ using LockService.Contracts;
 
 namespace LockService.Client;
 
-/// <summary>What everything that is held has in common.</summary>
+/// <summary>The options that all leases share.</summary>
 public abstract record LeaseOptions
 {
     private static readonly Dictionary<string, string> s_none = [];
 
     /// <summary>
-    /// How long the lease lasts if no renewal gets through. Default 30 s, range 500 ms to 24 h. A crashed holder blocks others this long; a service that is
-    /// away for most of it costs the lease.
+    /// How long the lease lasts without a successful renewal. A crashed holder blocks other clients for this long, and an outage of more
+    /// than about half this time can lose the lease. Default 30 s, range 500 ms to 24 h.
     /// </summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromMilliseconds(LeaseLimits.DefaultTtlMs);
 
     /// <summary>
-    /// How long to wait in the queue. Default 0, range 0 and up; <see cref="Timeout.InfiniteTimeSpan"/> for as long as it takes. The place is kept for ten minutes; who
-    /// waits longer goes to the end of the queue then.
+    /// How long to wait if the resource is taken. Default 0; range 0 to <see cref="Timeout.InfiniteTimeSpan"/>, which waits without a
+    /// limit. Outages are retried until the wait ends. After every ten minutes of waiting, the client goes to the back of the queue.
     /// </summary>
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Who is served before others that wait: the highest first. Default 0, range 0 to 9. Whoever has waited longest is next after nine of a higher priority. It does not
-    /// count for several locks at once.
+    /// Waiters with a higher priority are served first. To prevent starvation, the longest waiter is served after being overtaken nine
+    /// times. Ignored when acquiring several locks. Default 0, range 0 to 9.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
-    /// How long before anybody else can have it <see cref="LeaseHandle.Lost"/> fires, so that work can stop. Default: a fifth of <see cref="Ttl"/>; range 0 to half
-    /// of that.
+    /// How long before the lease can expire <see cref="LeaseHandle.Lost"/> is cancelled, to give the work time to stop. Default: a fifth of
+    /// <see cref="Ttl"/>. Range 0 to half of the TTL.
     /// </summary>
     public TimeSpan? Margin { get; init; }
 
-    /// <summary>Texts that everybody may see. Default: none.</summary>
+    /// <summary>Key-value pairs that other clients can read from the resource's state. Default: none.</summary>
     public IReadOnlyDictionary<string, string> Metadata { get; init; } = s_none;
 
     internal TimeSpan MarginOrDefault => Margin ?? (Ttl / 5);
 
     internal void ThrowIfInvalid()
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(Ttl.TotalMilliseconds, LeaseLimits.MinTtlMs, nameof(Ttl));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Ttl.TotalMilliseconds, LeaseLimits.MaxTtlMs, nameof(Ttl));
+        ArgumentOutOfRangeException.ThrowIfLessThan(Ttl, TimeSpan.FromMilliseconds(LeaseLimits.MinTtlMs));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Ttl, TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs));
         ArgumentOutOfRangeException.ThrowIfLessThan(MarginOrDefault, TimeSpan.Zero, nameof(Margin));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MarginOrDefault, Ttl / 2, nameof(Margin));
         ArgumentOutOfRangeException.ThrowIfNegative(Priority, nameof(Priority));

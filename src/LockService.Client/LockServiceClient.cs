@@ -5,14 +5,16 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
-/// <summary>A client of LockService. One is enough for a process: all that it holds is renewed together. Disposing it gives everything back.</summary>
+/// <summary>
+/// The client for LockService. It is thread-safe; use one instance per process, so that all leases are renewed in one request. Disposing it
+/// releases every lease that it holds.
+/// </summary>
 public sealed class LockServiceClient : IAsyncDisposable
 {
-    private readonly LeaseService _leases;
-
-    /// <summary>Makes a client. It connects with its first call.</summary>
-    /// <param name="options">Where the service is.</param>
-    /// <param name="logger">Hears when the service is away, and of leases that could not be renewed or released.</param>
+    /// <summary>Creates a client, which connects on its first call.</summary>
+    /// <param name="options">The service's URL and other settings. By default they come from environment variables.</param>
+    /// <param name="logger">Receives warnings about outages, failed handlers, and leases that could not be renewed or released.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public LockServiceClient(LockServiceOptions? options = null, ILogger<LockServiceClient>? logger = null)
     {
         options ??= new LockServiceOptions();
@@ -21,71 +23,73 @@ public sealed class LockServiceClient : IAsyncDisposable
         logger ??= NullLogger<LockServiceClient>.Instance;
         Calls = new ServiceCaller(options, clock, logger);
         var events = new EventStream(Calls, clock);
-        _leases = new LeaseService(Calls, events, options.RetryTimeout, clock, logger);
-        Locks = new Locks(Calls, _leases, events, options.Owner);
-        Semaphores = new Semaphores(Calls, _leases, events, options.Owner);
-        Elections = new Elections(Calls, _leases, events);
-        Groups = new Groups(Calls, _leases, events);
+        Leases = new LeaseService(Calls, events, options.RetryTimeout, clock, logger);
+        Locks = new Locks(Calls, Leases, events, options.Owner);
+        Semaphores = new Semaphores(Calls, Leases, events, options.Owner);
+        Elections = new Elections(Calls, Leases, events, logger, options.Owner);
+        Groups = new Groups(Calls, Leases, events);
         Barriers = new Barriers(Calls, events);
-        Queues = new Queues(Calls, events, clock, logger, options.Owner);
+        Queues = new Queues(Calls, events, clock, logger, options);
         Schedules = new Schedules(Calls);
         Counters = new Counters(Calls);
         RateLimits = new RateLimits(Calls);
-        Once = new Once(_leases, options.Owner);
+        Once = new Once(Leases, options.Owner);
         Fences = new Fences(Calls);
         Configuration = new Configuration(Calls);
         Transactions = new Transactions(Calls);
         Audit = new Audit(Calls);
     }
 
-    /// <summary>Locks with one holder, or many that share.</summary>
+    /// <summary>Exclusive and shared locks.</summary>
     public Locks Locks { get; }
 
-    /// <summary>At most so many permits are out at a time.</summary>
+    /// <summary>Semaphores and resource pools.</summary>
     public Semaphores Semaphores { get; }
 
-    /// <summary>One of many candidates leads.</summary>
+    /// <summary>Leader election.</summary>
     public Elections Elections { get; }
 
-    /// <summary>Who is there, and who does what.</summary>
+    /// <summary>Group membership and partition assignment.</summary>
     public Groups Groups { get; }
 
-    /// <summary>Participants wait for each other.</summary>
+    /// <summary>Barriers, at which participants wait for each other.</summary>
     public Barriers Barriers { get; }
 
-    /// <summary>Queues whose messages are leased.</summary>
+    /// <summary>Message queues with at-least-once delivery.</summary>
     public Queues Queues { get; }
 
-    /// <summary>Recurring messages.</summary>
+    /// <summary>Schedules that enqueue recurring messages.</summary>
     public Schedules Schedules { get; }
 
-    /// <summary>Counters of 64 bits.</summary>
+    /// <summary>Atomic 64-bit counters.</summary>
     public Counters Counters { get; }
 
-    /// <summary>How often something may happen.</summary>
+    /// <summary>Rate limits that all clients share.</summary>
     public RateLimits RateLimits { get; }
 
-    /// <summary>One program computes a value for all.</summary>
+    /// <summary>Cached values that only one client computes.</summary>
     public Once Once { get; }
 
-    /// <summary>Keep out whoever comes too late.</summary>
+    /// <summary>Fences, which reject stale fencing tokens.</summary>
     public Fences Fences { get; }
 
-    /// <summary>Versioned configuration.</summary>
+    /// <summary>Versioned configuration values.</summary>
     public Configuration Configuration { get; }
 
-    /// <summary>Several changes at once, or none.</summary>
+    /// <summary>Transactions, which apply several operations atomically.</summary>
     public Transactions Transactions { get; }
 
-    /// <summary>Who did what.</summary>
+    /// <summary>The audit log.</summary>
     public Audit Audit { get; }
 
     internal ServiceCaller Calls { get; }
 
-    /// <summary>Gives back everything that is held.</summary>
+    internal LeaseService Leases { get; }
+
+    /// <summary>Releases all leases and closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _leases.DisposeAsync().ConfigureAwait(false);
+        await Leases.DisposeAsync().ConfigureAwait(false);
         Calls.Dispose();
     }
 }

@@ -1,52 +1,65 @@
 using LockService.Client.Calls;
-using LockService.Client.Configured;
+using LockService.Client.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
-/// <summary>The service's configuration as a source of a program's own, which follows every change.</summary>
+/// <summary>Adds LockService as a reloading source of <c>IConfiguration</c>.</summary>
 public static class LockServiceConfiguration
 {
     /// <summary>
-    /// Adds all keys that begin with the prefix, without it. Colons and dots in their names make sections. JSON becomes sections, too; any other text is one value. A
-    /// change is there within a moment: read it with <c>IOptionsMonitor</c>. While the service is away, what was read last stays.
+    /// Adds the keys that start with a prefix, with the prefix removed. Dots and colons in names, and the structure of JSON values, become
+    /// sections. Changes are reloaded, so read them through <c>IOptionsMonitor</c>. During an outage the last values stay in place.
     /// </summary>
-    /// <param name="builder">The program's configuration.</param>
-    /// <param name="prefix">What the keys begin with, such as <c>shop.</c>.</param>
-    /// <param name="options">Where the service is.</param>
-    /// <param name="optional">Whether the program starts without these values if the service is away. It gets them once the service is back.</param>
-    /// <param name="savedTo">
-    /// A file that keeps the last values. If the service is away when the program starts, it begins with these. Only the file's owner can read it. Default: null, for none.
+    /// <param name="builder">The application's configuration builder.</param>
+    /// <param name="prefix">The key prefix, such as <c>shop.</c>.</param>
+    /// <param name="options">The service's URL and other settings.</param>
+    /// <param name="optional">
+    /// Whether the application may start without these values if the service is unavailable. They are loaded later.
+    /// </param>
+    /// <param name="cacheFile">
+    /// A file that stores the latest values, for starting during an outage. Only its owner can read it. Default: none.
     /// </param>
     /// <param name="onError">
-    /// Hears what goes wrong while the program goes on: values that cannot be read, and listeners to changes that fail. Default: null, for the standard error, since a
-    /// program has no logs yet when it reads its configuration.
+    /// Receives errors that do not stop the application, such as values that cannot be parsed. Default: standard error, because logging is
+    /// not set up yet when configuration is loaded.
     /// </param>
-    /// <exception cref="LockServiceException">When it is built: the service refuses, or is away for too long.</exception>
+    /// <exception cref="LockServiceException">Thrown on load, if the service rejected the request or was unavailable.</exception>
     public static IConfigurationBuilder AddLockService(
         this IConfigurationBuilder builder,
         string prefix,
         LockServiceOptions? options = null,
         bool optional = false,
-        string? savedTo = null,
+        string? cacheFile = null,
         Action<Exception>? onError = null
     )
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new ServiceSource(prefix, options ?? new LockServiceOptions(), optional, savedTo, onError ?? WriteError));
+        return builder.Add(new ServiceSource(prefix, options ?? new LockServiceOptions(), optional, cacheFile, onError ?? WriteError));
     }
 
-    private static void WriteError(Exception failure) => Console.Error.WriteLine($"Configuration of LockService: {failure.Message}");
+    private static void WriteError(Exception failure) => Console.Error.WriteLine($"LockService configuration: {failure.Message}");
 
-    private sealed class ServiceSource(string prefix, LockServiceOptions options, bool optional, string? savedTo, Action<Exception> onError)
-        : IConfigurationSource
+    private sealed class ServiceSource(
+        string prefix,
+        LockServiceOptions options,
+        bool optional,
+        string? cacheFile,
+        Action<Exception> onError
+    ) : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder)
         {
             options.ThrowIfInvalid();
             var calls = new ServiceCaller(options, TimeProvider.System, NullLogger.Instance);
-            return new FollowedKeys(calls, prefix, optional, savedTo is null ? null : new SavedKeys(savedTo), onError);
+            return new ServiceConfigurationProvider(
+                calls,
+                prefix,
+                optional,
+                cacheFile is null ? null : new ConfigurationCache(cacheFile),
+                onError
+            );
         }
     }
 }

@@ -1,28 +1,31 @@
 using System.Net;
 using LockService.Contracts;
+using LockService.Contracts.RateLimits;
 
 namespace LockService.Client;
 
-/// <summary>The service did not do what was asked, or did not answer. What callers expect, such as a lock that is not free, is no exception.</summary>
-/// <param name="problem">The service's own words.</param>
+/// <summary>The service rejected a request or was unavailable. <see cref="Code"/> identifies the error.</summary>
+/// <param name="problem">The error details.</param>
 public sealed class LockServiceException(Problem problem) : Exception($"{problem.Detail} ({problem.Code})")
 {
     /// <summary>
-    /// The code of a call that got no answer for as long as <see cref="LockServiceOptions.RetryTimeout"/>, and changed nothing. If it may have changed something, the code is
-    /// <see cref="ErrorCodes.OutcomeUnknown"/>.
+    /// The code of a call that could not reach the service before its retries ended. Nothing was applied. A write that may have been
+    /// applied fails with <see cref="ErrorCodes.OutcomeUnknown"/> instead.
     /// </summary>
     public const string Unreachable = "unreachable";
 
-    /// <summary>What to switch on: see <see cref="ErrorCodes"/>.</summary>
+    /// <summary>
+    /// The stable error code: <see cref="Unreachable"/>, or one of the service's, such as those in <see cref="ErrorCodes"/>.
+    /// </summary>
     public string Code => problem.Code;
 
-    /// <summary>All that the service said.</summary>
+    /// <summary>The error details. Some codes have a subtype with more fields.</summary>
     public Problem Problem => problem;
 
-    /// <summary>Whether it passes by itself: the same call may succeed later.</summary>
-    public bool IsPassing => Passes(problem);
+    /// <summary>Whether the error is temporary, so that the same call may succeed later.</summary>
+    public bool IsTransient => IsTransientProblem(problem);
 
-    internal static bool Passes(Problem problem) =>
+    internal static bool IsTransientProblem(Problem problem) =>
         problem.Code is Unreachable or ErrorCodes.IdempotencyInProgress
         || (
             problem.Code != RateLimitErrorCodes.RateLimited
@@ -34,5 +37,7 @@ public sealed class LockServiceException(Problem problem) : Exception($"{problem
         );
 }
 
-/// <summary>What was held may belong to somebody else by now: stop, and write nothing more.</summary>
-public sealed class LeaseLostException() : Exception("The lease is lost: others may hold what it was for.");
+/// <summary>The lease was lost, so another client may hold the resource now. Stop working and do not write anything more.</summary>
+/// <param name="innerException">The exception with which the interrupted work ended, if any.</param>
+public sealed class LeaseLostException(Exception? innerException = null)
+    : Exception("The lease was lost: it expired or was revoked, and another client may hold the resource now.", innerException);

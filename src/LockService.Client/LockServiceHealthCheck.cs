@@ -3,17 +3,17 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace LockService.Client;
 
-/// <summary>Whether the service can be reached and serves: <c>services.AddHealthChecks().AddCheck&lt;LockServiceHealthCheck&gt;("lockservice")</c>.</summary>
-/// <param name="client">The program's client.</param>
+/// <summary>Checks that the service is reachable and ready. Register it with <c>AddHealthChecks().AddCheck</c>.</summary>
+/// <param name="client">The application's client.</param>
 public sealed class LockServiceHealthCheck(LockServiceClient client) : IHealthCheck
 {
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);
-        Answer answer = await client.Calls.SendOnceAsync(Call.Get("/readyz"), cancellationToken).ConfigureAwait(false);
-        return answer.Problem is null
+        CallResult result = await client.Calls.SendOnceAsync(Call.Get("/readyz"), cancellationToken).ConfigureAwait(false);
+        return result.Problem is null
             ? HealthCheckResult.Healthy()
-            : new HealthCheckResult(context.Registration.FailureStatus, answer.Problem.Detail);
+            : new HealthCheckResult(context.Registration.FailureStatus, result.Problem.Detail);
     }
 }

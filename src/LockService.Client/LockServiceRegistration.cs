@@ -7,25 +7,26 @@ using Microsoft.Extensions.Options;
 
 namespace LockService.Client;
 
-/// <summary>Dependency injection.</summary>
+/// <summary>Registers the client with dependency injection.</summary>
 public static class LockServiceRegistration
 {
-    /// <summary>The name under which <see cref="IHttpClientFactory"/> makes what sends the requests. <c>services.AddHttpClient</c> with that name adds handlers to it.</summary>
+    /// <summary>The client's name in <see cref="IHttpClientFactory"/>. Pass it to <c>AddHttpClient</c> to add message handlers.</summary>
     public const string HttpClientName = "LockService";
 
     /// <summary>
-    /// Adds one client for the whole program, and what it offers: <see cref="Locks"/>, <see cref="Semaphores"/> and so on, and the providers of <c>DistributedLock</c>. When
-    /// the program ends in order, everything that it holds is given back.
+    /// Registers one <see cref="LockServiceClient"/>, its parts (<see cref="Locks"/>, <see cref="Queues"/> and so on) and the
+    /// DistributedLock providers as singletons. A graceful shutdown releases all leases.
     /// </summary>
-    /// <param name="services">The program's services.</param>
-    /// <param name="configure">Says where the service is, beside what else configures <see cref="LockServiceOptions"/>. Without all that the environment says it.</param>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configure">Sets options. By default they come from environment variables.</param>
     public static IServiceCollection AddLockService(this IServiceCollection services, Action<LockServiceOptions>? configure = null)
     {
         services.AddOptions<LockServiceOptions>().Configure(configure ?? (_ => { }));
-        // One handler lasts as long as the client, and renews its connections itself. Renewals would fill the program's log.
+        // The handler lives as long as the client and recycles its own connections. Request logging is off, because renewals would flood
+        // the log.
         services
             .AddHttpClient(HttpClientName)
-            .ConfigurePrimaryHttpMessageHandler(ServiceCaller.NewHandler)
+            .ConfigurePrimaryHttpMessageHandler(DefaultHandler.Create)
             .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
             .RemoveAllLoggers();
         services.TryAddSingleton(NewClient);

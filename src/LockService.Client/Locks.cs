@@ -1,10 +1,11 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
-using LockService.Contracts;
+using LockService.Client.Workers;
+using LockService.Contracts.Locks;
 
 namespace LockService.Client;
 
-/// <summary>Locks with one holder, or many that share.</summary>
+/// <summary>Distributed locks, exclusive or shared.</summary>
 public class Locks
 {
     private readonly ServiceCaller _calls = null!;
@@ -12,41 +13,78 @@ public class Locks
     private readonly EventStream _events = null!;
     private readonly string _owner = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Locks() { }
 
     internal Locks(ServiceCaller calls, LeaseService leases, EventStream events, string owner) =>
         (_calls, _leases, _events, _owner) = (calls, leases, events, owner);
 
-    /// <summary>Gets the lock, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <returns>The lock, held until the handle is disposed.</returns>
+    /// <summary>
+    /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default not at all). Waiters are served in order of arrival.
+    /// </summary>
+    /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">
-    /// It was not free in time: then <see cref="LockServiceException.Problem"/> is a <see cref="LockHeldProblem"/>. Or the service refused, or was away for too long.
+    /// The lock was still held when the wait ended (<see cref="LockHeldProblem"/>), or the request failed.
     /// </exception>
     public virtual async Task<LockHandle> AcquireAsync(
         string name,
         LockOptions? options = null,
-        CancellationToken cancellation = default
-    ) => (await AcquireAsync(name, options ?? new LockOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+        CancellationToken cancellationToken = default
+    ) => (await AcquireAsync(name, options ?? new LockOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Gets the lock, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <returns>The lock, held until the handle is disposed; null if it was not free in time.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual Task<LockHandle?> TryAcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
-        AcquireAsync(name, options ?? new LockOptions(), LockErrorCodes.Held, cancellation);
+    /// <summary>Acquires a lock, or returns null if it is still held after <see cref="LeaseOptions.Wait"/> (by default 0).</summary>
+    /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual Task<LockHandle?> TryAcquireAsync(
+        string name,
+        LockOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => AcquireAsync(name, options ?? new LockOptions(), LockErrorCodes.Held, cancellationToken);
 
-    /// <summary>Gets several locks, all or none, without deadlocks whatever their order. They are one lease.</summary>
-    /// <param name="names">1 to 32 locks, each once.</param>
-    /// <param name="options">As for one lock; the longest hold is not limited.</param>
-    /// <param name="cancellation">Stops waiting.</param>
-    /// <returns>Null if they were not all free in time.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
+    /// <summary>Acquires a lock, runs a function while holding it, and releases it, however the function ends.</summary>
+    /// <typeparam name="T">The function's result.</typeparam>
+    /// <param name="name">The lock's name.</param>
+    /// <param name="work">The function. Its token is cancelled when the lock is lost or the caller cancels.</param>
+    /// <param name="options">The TTL, the wait and the mode. By default the call does not wait for a lock that is held.</param>
+    /// <param name="cancellationToken">Stops waiting for the lock, and is passed on to the function.</param>
+    /// <exception cref="LeaseLostException">The lock was lost before the function ended, even if the function returned normally.</exception>
+    /// <exception cref="LockServiceException">The lock was not acquired, as for <c>AcquireAsync</c>. The function did not run.</exception>
+    public virtual async Task<T> WithLockAsync<T>(
+        string name,
+        Func<LockHandle, CancellationToken, Task<T>> work,
+        LockOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        LockHandle handle = await AcquireAsync(name, options, cancellationToken).ConfigureAwait(false);
+        await using (handle.ConfigureAwait(false))
+        {
+            return await handle.RunAsync(stop => work(handle, stop), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc cref="WithLockAsync{T}"/>
+    public virtual Task WithLockAsync(
+        string name,
+        Func<LockHandle, CancellationToken, Task> work,
+        LockOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => WithLockAsync(name, Callbacks.WithResult(work), options, cancellationToken);
+
+    /// <summary>Acquires several locks atomically under one lease. The order of the names cannot cause a deadlock.</summary>
+    /// <param name="names">1 to 32 distinct lock names.</param>
+    /// <param name="options">As for one lock, except that <c>MaxHold</c>, <c>MinHold</c> and <c>Priority</c> are ignored.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <returns>Null if any of the locks was still held when the wait ended.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual async Task<LockHandle?> TryAcquireAllAsync(
         IReadOnlyList<string> names,
         LockOptions? options = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
+        ArgumentNullException.ThrowIfNull(names);
         options ??= new LockOptions();
         MultiAcquireRequest Request(long waitMs) =>
             new()
@@ -65,59 +103,59 @@ public class Locks
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
                 LockErrorCodes.Held,
                 options,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
         return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, names);
     }
 
-    /// <summary>Who holds the lock, and who waits.</summary>
-    public virtual Task<LockReply> GetAsync(string name, CancellationToken cancellation = default) =>
-        _calls.ReadAsync<LockReply>(ResourcePath.Of("locks", name), cancellation);
+    /// <summary>Reads a lock's holders and waiters.</summary>
+    public virtual Task<LockReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadAsync<LockReply>(ResourcePath.Of("locks", name), cancellationToken);
 
-    /// <summary>The locks that somebody holds, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<HeldLockReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<LockListReply, HeldLockReply>(
+    /// <summary>Lists the locks that are held, or in their lock delay or minimum hold, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<ListedLockReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        _calls.ListAsync<LockListReply, ListedLockReply>(
             "/v1/locks",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>Who waits for whom, over all locks, and which owners are deadlocked.</summary>
-    public virtual Task<WaitsReply> GetWaitsAsync(CancellationToken cancellation = default) =>
-        _calls.ReadAsync<WaitsReply>("/v1/waits", cancellation);
+    /// <summary>Reads the wait-for graph of all locks, including any deadlocks.</summary>
+    public virtual Task<WaitsReply> GetWaitsAsync(CancellationToken cancellationToken = default) =>
+        _calls.ReadAsync<WaitsReply>("/v1/waits", cancellationToken);
 
-    /// <summary>Takes the lock from all its holders, who learn it with their next renewal.</summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    public virtual async Task ForceReleaseAsync(string name, string? reason = null, CancellationToken cancellation = default)
+    /// <summary>Revokes the leases of all holders of a lock. Requires the admin permission.</summary>
+    /// <param name="name">The lock's name.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual async Task ForceReleaseAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
     {
         string path = ResourcePath.WithQuery(ResourcePath.Of("locks", name), ("reason", reason));
-        Answer answer = await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellation).ConfigureAwait(false);
-        answer.ThrowIfRefused();
+        CallResult result = await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
     }
 
-    /// <summary>Whether somebody holds the lock with that token at this moment: for resources that ask before they write.</summary>
-    public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellation = default)
+    /// <summary>Checks whether the lock is currently held with this fencing token.</summary>
+    public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken = default)
     {
         Call call = Call.Post($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken }) with
         {
             Key = null,
         };
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<VerifyReply>().Valid;
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<VerifyReply>().Valid;
     }
 
-    /// <summary>Follows the lock, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<LockReply, LockEventReply>> FollowAsync(
+    /// <summary>Streams the lock's state and then its events until cancelled. Reconnects after any outage.</summary>
+    public virtual IAsyncEnumerable<ServiceEvent<LockReply, LockEventReply>> WatchAsync(
         string name,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<LockReply, LockEventReply>($"{ResourcePath.Of("locks", name)}/events", cancellation);
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<LockReply, LockEventReply>($"{ResourcePath.Of("locks", name)}/events", cancellationToken);
 
-    private async Task<LockHandle?> AcquireAsync(string name, LockOptions options, string? refusal, CancellationToken cancellation)
+    private async Task<LockHandle?> AcquireAsync(string name, LockOptions options, string? timeoutCode, CancellationToken cancellationToken)
     {
         AcquireRequest Request(long waitMs) =>
             new()
@@ -137,9 +175,9 @@ public class Locks
                 $"{ResourcePath.Of("locks", name)}/acquire",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                refusal,
+                timeoutCode,
                 options,
-                cancellation,
+                cancellationToken,
                 options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null
             )
             .ConfigureAwait(false);
@@ -147,54 +185,59 @@ public class Locks
     }
 }
 
-/// <summary>How to hold a lock.</summary>
+/// <summary>Options for acquiring a lock.</summary>
 public sealed record LockOptions : LeaseOptions
 {
-    /// <summary>Whether others may share it. Default: exclusive.</summary>
+    /// <summary>Exclusive (the default) or shared.</summary>
     public LockMode Mode { get; init; }
 
-    /// <summary>For how long nobody gets the lock if this holder does not release it, for writes that are still on their way. Default 0, range 0 to 10 min.</summary>
+    /// <summary>
+    /// How long the lock stays unavailable after this lease expires without a release, so that writes in flight can finish. Default 0,
+    /// range 0 to 10 min.
+    /// </summary>
     public TimeSpan LockDelay { get; init; }
 
-    /// <summary>How long it can be held at most. Default: null, for ever; range 500 ms to 24 h.</summary>
+    /// <summary>The maximum total time for which the lease can be renewed. Default: null, for no limit. Range 500 ms to 24 h.</summary>
     public TimeSpan? MaxHold { get; init; }
 
     /// <summary>
-    /// For how long after its grant nobody else gets the lock, although the handle was disposed. Default 0, range 0 to 31 days. It counts for one lock, and not for
-    /// several at once. <see cref="LockHandle.ReopenAsync"/> ends it.
+    /// How long after the grant the lock stays unavailable to other clients, even once it is released. <see cref="LockHandle.ReopenAsync"/>
+    /// ends this early. Default 0, range 0 to 31 days.
     /// </summary>
     public TimeSpan MinHold { get; init; }
 }
 
-/// <summary>A lock that is held, or several.</summary>
+/// <summary>One or more held locks. Disposing the handle releases them.</summary>
 public class LockHandle : LeaseHandle
 {
     internal LockHandle(LeaseService leases, Lease lease, long token, TimeSpan ttl, IReadOnlyList<string> names)
         : base(leases, lease, token, ttl) => Names = names;
 
-    /// <summary>For tests: a handle without a lock.</summary>
-    /// <param name="name">What it says it holds.</param>
-    /// <param name="fencingToken">Its token.</param>
-    /// <param name="lost">Makes it lost.</param>
+    /// <summary>Creates a handle for unit tests, without a service.</summary>
+    /// <param name="name">The lock's name.</param>
+    /// <param name="fencingToken">The fencing token.</param>
+    /// <param name="lost">Cancel this token to simulate the loss of the lock.</param>
     public LockHandle(string name, long fencingToken, CancellationToken lost = default)
         : base(fencingToken, lost) => Names = [name];
 
-    /// <summary>What is held.</summary>
+    /// <summary>The names of the held locks.</summary>
     public IReadOnlyList<string> Names { get; }
 
     /// <summary>
-    /// Shares the lock with others, at once, or takes it alone as soon as the other holders have gone, before all who wait for it. It is held all the time, and has
-    /// another <see cref="LeaseHandle.FencingToken"/> afterwards.
+    /// Downgrades the lock to shared, or upgrades it to exclusive ahead of all waiters, without releasing it. The handle then has a new
+    /// <see cref="LeaseHandle.FencingToken"/>.
     /// </summary>
-    /// <param name="mode">How to hold it from now on.</param>
-    /// <param name="wait">How long to wait for the other holders. Default 0, range 0 to 10 min.</param>
-    /// <param name="cancellation">Stops waiting. Perhaps the lock was converted in that moment: the next call tells.</param>
-    /// <returns>False if others went on sharing it: then this handle does so, too.</returns>
-    /// <exception cref="InvalidOperationException">The handle is for several locks.</exception>
-    /// <exception cref="LockServiceException">Another holder waits for the same (<see cref="LockErrorCodes.ConversionConflict"/>), or the service refused for another reason.</exception>
-    public virtual async Task<bool> TryConvertAsync(LockMode mode, TimeSpan wait = default, CancellationToken cancellation = default)
+    /// <param name="mode">The new mode.</param>
+    /// <param name="wait">How long an upgrade waits for the other holders to release. Default 0.</param>
+    /// <param name="cancellationToken">Stops waiting. The lock may have been converted; call again to find out.</param>
+    /// <returns>False if other holders were still sharing the lock when the wait ended. It is then still held as shared.</returns>
+    /// <exception cref="InvalidOperationException">The handle holds several locks.</exception>
+    /// <exception cref="LockServiceException">
+    /// Another holder is also waiting to upgrade (<see cref="LockErrorCodes.ConversionConflict"/>), or the request failed.
+    /// </exception>
+    public virtual async Task<bool> TryConvertAsync(LockMode mode, TimeSpan wait = default, CancellationToken cancellationToken = default)
     {
-        if (await Leases.ConvertAsync(OnlyName, Lease, mode, wait, cancellation).ConfigureAwait(false) is not { } reply)
+        if (await Leases.ConvertAsync(OnlyName, Lease, mode, wait, cancellationToken).ConfigureAwait(false) is not { } reply)
         {
             return false;
         }
@@ -204,10 +247,10 @@ public class LockHandle : LeaseHandle
     }
 
     /// <summary>
-    /// Gives the lock back, so that others get it at once although <see cref="LockOptions.MinHold"/> is not over. If the service is away, the lease ends by itself, which
-    /// opens the lock, too.
+    /// Releases the lock and ends its <see cref="LockOptions.MinHold"/>, so that another client can acquire it immediately. If the service
+    /// is unavailable, the lease expires, which has the same effect.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The handle is for several locks.</exception>
+    /// <exception cref="InvalidOperationException">The handle holds several locks.</exception>
     public virtual Task ReopenAsync()
     {
         string name = OnlyName;
@@ -216,5 +259,7 @@ public class LockHandle : LeaseHandle
     }
 
     private string OnlyName =>
-        Names is [var name] ? name : throw new InvalidOperationException("This is not for several locks with one lease.");
+        Names is [var name]
+            ? name
+            : throw new InvalidOperationException("This operation is not supported on a handle that holds several locks.");
 }

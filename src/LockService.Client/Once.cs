@@ -1,34 +1,37 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Contracts;
+using LockService.Contracts.Once;
 
 namespace LockService.Client;
 
-/// <summary>Values that one program computes while all others wait for the result.</summary>
+/// <summary>Cached values that one client computes while the others wait for the result (single flight).</summary>
 public class Once
 {
     private readonly LeaseService _leases = null!;
     private readonly string _owner = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Once() { }
 
     internal Once(LeaseService leases, string owner) => (_leases, _owner) = (leases, owner);
 
-    /// <summary>Gets a value, which is computed here only if there is none and nobody else is about to.</summary>
+    /// <summary>Returns the cached value. If there is none, computes it, or waits for the client that is already computing it.</summary>
     /// <param name="key">The value's key.</param>
-    /// <param name="compute">Computes it. Its token fires when others may soon do so. If it fails, the next one who waits is asked.</param>
-    /// <param name="options">How long to wait, and how long the value is good.</param>
-    /// <param name="cancellation">Stops waiting, and computing.</param>
-    /// <exception cref="LeaseLostException">It took too long without the service: others compute the value, and this one was not published.</exception>
+    /// <param name="compute">
+    /// Computes the value. Its token is cancelled if the lease is lost. If it throws, the next waiter computes the value.
+    /// </param>
+    /// <param name="options">The wait, and how long the value is cached.</param>
+    /// <param name="cancellationToken">Stops waiting or computing.</param>
+    /// <exception cref="LeaseLostException">The lease was lost during the computation, so the result was not published.</exception>
     /// <exception cref="LockServiceException">
-    /// Another one computes it, and was not ready in time (<see cref="OnceErrorCodes.NotLoaded"/>); or the service refused, or was away for too long.
+    /// Another client was still computing when the wait ended (<see cref="OnceErrorCodes.NotLoaded"/>), or the request failed.
     /// </exception>
-    public virtual async Task<JsonText> GetAsync(
+    public virtual async Task<JsonText> GetOrComputeAsync(
         string key,
         Func<CancellationToken, Task<JsonText>> compute,
         OnceOptions? options = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(compute);
@@ -44,7 +47,7 @@ public class Once
             };
         Granted<OnceReply> granted = (
             await _leases
-                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, refusal: null, options, cancellation, GiveBackAsync)
+                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, timeoutCode: null, options, cancellationToken, ReleaseAsync)
                 .ConfigureAwait(false)
         )!;
         if (granted.Reply.Role == OnceRole.Reader)
@@ -53,44 +56,43 @@ public class Once
             return granted.Reply.Value ?? new JsonText("null"u8.ToArray());
         }
 
-        var turn = new Turn(_leases, granted, options.Ttl);
-        await using (turn.ConfigureAwait(false))
+        var loader = new LoaderHandle(_leases, granted, options.Ttl);
+        await using (loader.ConfigureAwait(false))
         {
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, turn.Lost);
-            JsonText value = await compute(stop.Token).ConfigureAwait(false);
-            await turn.PublishAsync(path, value, options.GoodFor, cancellation).ConfigureAwait(false);
+            JsonText value = await loader.RunAsync(compute, cancellationToken).ConfigureAwait(false);
+            await loader.PublishAsync(path, value, options.ValueTtl, cancellationToken).ConfigureAwait(false);
             return value;
         }
     }
 
-    /// <summary>Makes the value stale: who asks next computes it anew.</summary>
-    public virtual async Task RemoveAsync(string key, string? reason = null, CancellationToken cancellation = default)
+    /// <summary>Invalidates the cached value, so that the next caller computes it again.</summary>
+    public virtual async Task RemoveAsync(string key, string? reason = null, CancellationToken cancellationToken = default)
     {
         Call call = Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of("once", key), ("reason", reason)));
-        (await _leases.Calls.SendAsync(call, cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (await _leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
     }
 
-    /// <summary>Whoever reads the value has nothing to give back, and nothing that ends.</summary>
+    /// <summary>A client that only reads the value has no lease, and gets a placeholder with an empty id.</summary>
     private static LeaseTerms TermsOf(OnceReply reply) =>
         reply.LeaseId is { } id ? new(id, reply.TtlMs!.Value, reply.WaitedMs!.Value) : new("", LeaseLimits.MaxTtlMs, 0);
 
-    private Task GiveBackAsync(Lease lease) => lease.Id.Length > 0 ? _leases.ReleaseAsync(lease) : Task.CompletedTask;
+    private Task ReleaseAsync(Lease lease) => lease.Id.Length > 0 ? _leases.ReleaseAsync(lease) : Task.CompletedTask;
 
-    private sealed class Turn(LeaseService leases, Granted<OnceReply> granted, TimeSpan ttl)
+    private sealed class LoaderHandle(LeaseService leases, Granted<OnceReply> granted, TimeSpan ttl)
         : LeaseHandle(leases, granted.Lease, granted.Reply.FencingToken!.Value, ttl)
     {
-        internal async Task PublishAsync(string path, JsonText value, TimeSpan goodFor, CancellationToken cancellation)
+        internal async Task PublishAsync(string path, JsonText value, TimeSpan valueTtl, CancellationToken cancellationToken)
         {
             var request = new PublishRequest
             {
                 LeaseId = LeaseId,
                 Value = value,
-                TtlMs = (long)goodFor.TotalMilliseconds,
+                TtlMs = (long)valueTtl.TotalMilliseconds,
             };
-            Answer answer = await Leases
-                .Calls.SendAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellation)
+            CallResult result = await Leases
+                .Calls.SendAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellationToken)
                 .ConfigureAwait(false);
-            if (!answer.IsUnless(ErrorCodes.LeaseLost))
+            if (!result.SucceededUnless(ErrorCodes.LeaseLost))
             {
                 throw new LeaseLostException();
             }
@@ -100,12 +102,12 @@ public class Once
     }
 }
 
-/// <summary>How to get a value that one program computes for all. Who dies while it computes is followed by another one after <see cref="LeaseOptions.Ttl"/>.</summary>
+/// <summary>Options for a cached value. If the computing client crashes, another takes over after <see cref="LeaseOptions.Ttl"/>.</summary>
 public sealed record OnceOptions : LeaseOptions
 {
-    /// <summary>Others need time to compute it: the default of <see cref="LeaseOptions.Wait"/> is 10 s here.</summary>
+    /// <summary>Creates options with a <see cref="LeaseOptions.Wait"/> of 10 s, to give another client time to compute the value.</summary>
     public OnceOptions() => Wait = TimeSpan.FromMilliseconds(LoadRequest.DefaultWaitMs);
 
-    /// <summary>How long the value is good. Who asks later computes it anew. Default 1 min, range 1 ms to 24 h.</summary>
-    public TimeSpan GoodFor { get; init; } = TimeSpan.FromMinutes(1);
+    /// <summary>How long the computed value is cached. Default 1 min, range 1 ms to 24 h.</summary>
+    public TimeSpan ValueTtl { get; init; } = TimeSpan.FromMinutes(1);
 }

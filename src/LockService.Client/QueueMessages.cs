@@ -1,108 +1,108 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Queues;
 
 namespace LockService.Client;
 
-/// <summary>The messages of queues as operators see them. None of this leases a message.</summary>
+/// <summary>Inspects and manages the messages in queues, without leasing them.</summary>
 public class QueueMessages
 {
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected QueueMessages() { }
 
     internal QueueMessages(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>The messages that are in a state, in the order in which they leave.</summary>
-    /// <param name="queue">The queue.</param>
+    /// <summary>Lists the messages in one state, in delivery order.</summary>
+    /// <param name="queue">The queue's name.</param>
     /// <param name="state"><c>ready</c>, <c>delayed</c>, <c>leased</c> or <c>dead</c>.</param>
-    /// <param name="cancellation">Stops reading.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
     public virtual IAsyncEnumerable<QueueMessageReply> ListAsync(
         string queue,
         string state = "ready",
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     ) =>
         _calls.ListAsync<QueueMessagesReply, QueueMessageReply>(
             ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/messages", ("state", state)),
             prefix: null,
             page => new(page.Items, page.Next),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>A message with its last deliveries; null if there is none.</summary>
-    public virtual async Task<QueueMessageReply?> FindAsync(string queue, string messageId, CancellationToken cancellation = default)
+    /// <summary>Reads a message with its recent deliveries, or returns null if it does not exist.</summary>
+    public virtual async Task<QueueMessageReply?> GetAsync(string queue, string messageId, CancellationToken cancellationToken = default)
     {
-        Answer answer = await _calls.SendAsync(Call.Get(PathOf(queue, messageId)), cancellation).ConfigureAwait(false);
-        return answer.IsUnless(QueueErrorCodes.MessageNotFound) ? answer.Read<QueueMessageReply>() : null;
+        CallResult result = await _calls.SendAsync(Call.Get(PathOf(queue, messageId)), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(QueueErrorCodes.MessageNotFound) ? result.Read<QueueMessageReply>() : null;
     }
 
-    /// <summary>Delivers a message at another time, also a dead letter, or with another priority.</summary>
-    /// <returns>The message after it; null if somebody has processed it since.</returns>
-    /// <exception cref="LockServiceException">There is no such message, or a consumer has it; or the service refused, or was away for too long.</exception>
+    /// <summary>Changes the delivery time or the priority of a message or a dead letter.</summary>
+    /// <returns>The changed message; null if it has been acknowledged since.</returns>
+    /// <exception cref="LockServiceException">The message does not exist or is leased, or the request failed.</exception>
     public virtual async Task<QueueMessageReply?> ChangeAsync(
         string queue,
         string messageId,
         ChangeMessageRequest change,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         Call call = Call.Post(ResourcePath.WithQuery(PathOf(queue, messageId), ("reason", reason)), change) with
         {
             Method = HttpMethod.Patch,
         };
-        Answer answer = await _calls.SendAsync(call, cancellation).ConfigureAwait(false);
-        answer.ThrowIfRefused();
-        return answer.Body.Length == 0 ? null : answer.Read<QueueMessageReply>();
+        CallResult result = await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        result.ThrowIfFailed();
+        return result.Body.Length == 0 ? null : result.Read<QueueMessageReply>();
     }
 
-    /// <summary>Removes a message.</summary>
-    /// <param name="queue">The queue.</param>
-    /// <param name="messageId">The message.</param>
-    /// <param name="force">Whether also while a consumer has it, who learns it with the acknowledgement.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <exception cref="LockServiceException">There is no such message, or a consumer has it; or the service refused, or was away for too long.</exception>
+    /// <summary>Deletes a message.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="messageId">The message's id.</param>
+    /// <param name="force">Whether to delete the message even if it is leased. Its consumer's acknowledgement then fails.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="LockServiceException">The message does not exist or is leased, or the request failed.</exception>
     public virtual async Task RemoveAsync(
         string queue,
         string messageId,
         bool force = false,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         string path = ResourcePath.WithQuery(PathOf(queue, messageId), ("force", force ? "true" : null), ("reason", reason));
-        (await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (await _calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
     }
 
-    /// <summary>Removes all messages that are in a state. What consumers have stays.</summary>
-    /// <returns>How many.</returns>
-    /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
+    /// <summary>Deletes all messages in one state. Leased messages are kept.</summary>
+    /// <returns>The number of deleted messages.</returns>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
     public virtual async Task<long> PurgeAsync(
         string queue,
         PurgedState state,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/purge", ("reason", reason));
-        return (await _calls.SendAsync(Call.Post(path, new PurgeRequest { State = state }), cancellation).ConfigureAwait(false))
+        return (await _calls.SendAsync(Call.Post(path, new PurgeRequest { State = state }), cancellationToken).ConfigureAwait(false))
             .Read<PurgeReply>()
             .Purged;
     }
 
-    /// <summary>Puts dead letters back, as if they had never been delivered.</summary>
-    /// <returns>How many.</returns>
-    /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
+    /// <summary>Moves dead letters back into the queue and resets their delivery counts.</summary>
+    /// <returns>The number of moved messages.</returns>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
     public virtual async Task<long> RedriveAsync(
         string queue,
         RedriveRequest? which = null,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/redrive", ("reason", reason));
-        return (await _calls.SendAsync(Call.Post(path, which ?? new RedriveRequest()), cancellation).ConfigureAwait(false))
+        return (await _calls.SendAsync(Call.Post(path, which ?? new RedriveRequest()), cancellationToken).ConfigureAwait(false))
             .Read<RedriveReply>()
             .Redriven;
     }

@@ -1,12 +1,16 @@
+using System.Text.Json;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
-using LockService.Client.Working;
+using LockService.Client.Workers;
 using LockService.Contracts;
+using LockService.Contracts.Queues;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Client;
 
-/// <summary>Queues whose messages are leased, and come back unless they are acknowledged.</summary>
+/// <summary>
+/// Message queues with at-least-once delivery. A message is leased to a consumer, and delivered again unless it is acknowledged.
+/// </summary>
 public class Queues
 {
     private readonly ServiceCaller _calls = null!;
@@ -14,148 +18,236 @@ public class Queues
     private readonly TimeProvider _clock = null!;
     private readonly ILogger _logger = null!;
     private readonly string _owner = null!;
+    private readonly JsonSerializerOptions _json = MessageJson.Default;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Queues() { }
 
-    internal Queues(ServiceCaller calls, EventStream events, TimeProvider clock, ILogger logger, string owner)
+    internal Queues(ServiceCaller calls, EventStream events, TimeProvider clock, ILogger logger, LockServiceOptions options)
     {
-        (_calls, _events, _clock, _logger, _owner) = (calls, events, clock, logger, owner);
+        (_calls, _events, _clock, _logger, _owner) = (calls, events, clock, logger, options.Owner);
+        _json = MessageJson.WithResolver(options.SerializerOptions);
         Messages = new QueueMessages(calls);
     }
 
-    /// <summary>What operators do with single messages, and with many.</summary>
+    /// <summary>Administration of messages: list, reschedule, remove, redrive and purge.</summary>
     public virtual QueueMessages Messages { get; } = null!;
 
-    /// <summary>Puts messages into a queue, all or none, once.</summary>
-    /// <returns>Their ids.</returns>
-    /// <exception cref="LockServiceException">The queue is full; or the service refused, or was away for too long.</exception>
-    public virtual async Task<IReadOnlyList<string>> EnqueueAsync(
+    /// <summary>Serializes a value as JSON and enqueues it, exactly once. The queue is created if it does not exist.</summary>
+    /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="body">The message body, at most 256 KiB as JSON. See <see cref="LockServiceOptions.SerializerOptions"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The message may have been enqueued.</param>
+    /// <returns>The message's id.</returns>
+    /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
+    public Task<string> EnqueueAsync<T>(string queue, T body, CancellationToken cancellationToken = default) =>
+        EnqueueAsync(queue, body, new EnqueueOptions(), cancellationToken);
+
+    /// <summary>Serializes a value as JSON and enqueues it with a delay, a priority or other options.</summary>
+    /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
+    /// <returns>The message's id.</returns>
+    /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
+    public virtual async Task<string> EnqueueAsync<T>(
         string queue,
-        IReadOnlyList<NewMessage> messages,
-        CancellationToken cancellation = default
+        T body,
+        EnqueueOptions options,
+        CancellationToken cancellationToken = default
     )
     {
-        Call call = Call.Post($"{ResourcePath.Of("queues", queue)}/enqueue", new EnqueueRequest { Messages = messages });
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<EnqueueReply>().MessageIds!;
+        ArgumentNullException.ThrowIfNull(options);
+        if (body is NewMessage or IEnumerable<NewMessage>)
+        {
+            throw new ArgumentException(
+                $"The body is a {nameof(NewMessage)} or a list of them. Use {nameof(EnqueueAllAsync)}.",
+                nameof(body)
+            );
+        }
+
+        NewMessage message = options.ToMessage(MessageJson.Serialize(body, _json));
+        return (await EnqueueAllAsync(queue, [message], cancellationToken).ConfigureAwait(false))[0];
     }
 
-    /// <summary>Puts a message into a queue, once.</summary>
-    /// <returns>Its id.</returns>
-    /// <exception cref="LockServiceException">The queue is full; or the service refused, or was away for too long.</exception>
-    public virtual async Task<string> EnqueueAsync(string queue, JsonText body, CancellationToken cancellation = default) =>
-        (await EnqueueAsync(queue, [new NewMessage { Body = body }], cancellation).ConfigureAwait(false))[0];
+    /// <summary>Enqueues 1 to 100 messages atomically: all of them or none.</summary>
+    /// <returns>The messages' ids, in the order of the request.</returns>
+    /// <exception cref="LockServiceException">The queue is full, or the request failed.</exception>
+    public virtual async Task<IReadOnlyList<string>> EnqueueAllAsync(
+        string queue,
+        IReadOnlyList<NewMessage> messages,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(messages);
+        Call call = Call.Post($"{ResourcePath.Of("queues", queue)}/enqueue", new EnqueueRequest { Messages = messages });
+        return (await _calls.SendAsync<EnqueueReply>(call, cancellationToken).ConfigureAwait(false)).MessageIds!;
+    }
 
     /// <summary>
-    /// Works on the messages of a queue until it is cancelled; then it waits for the handlers that are at work. Each message is leased for as long as its handler works. It
-    /// is acknowledged when the handler returns. If the handler fails, it comes back later, each time after twice the pause, and remembers why.
+    /// Runs a handler for each message of a queue until cancelled. A message is acknowledged when its handler returns, and is delivered
+    /// again if the handler throws or the body cannot be deserialized. Outages are retried without a limit.
     /// </summary>
-    /// <param name="queue">The queue.</param>
+    /// <remarks>Delivery is at least once: a message can arrive again after a crash, so handlers should be idempotent.</remarks>
+    /// <typeparam name="T">The type into which bodies are deserialized. Use <see cref="JsonText"/> for the raw JSON.</typeparam>
+    /// <param name="queue">The queue's name.</param>
     /// <param name="handler">
-    /// Does the work. Its token fires when others may soon get the message. A message may come again after a crash: what must not be done twice needs a record of its own.
+    /// Processes one message, whose lease is extended meanwhile. Its token is cancelled only when that lease is lost. The message is then
+    /// not acknowledged, even if the handler returns normally.
     /// </param>
-    /// <param name="options">How many at a time, and how long the pauses are.</param>
-    /// <param name="cancellation">Ends the work: no further message is taken.</param>
-    /// <exception cref="LockServiceException">The service refuses.</exception>
-    public virtual Task WorkAsync(
+    /// <param name="options">The concurrency, the lease and the retry delay.</param>
+    /// <param name="cancellationToken">Stops dequeuing. The task completes normally once the running handlers have finished.</param>
+    /// <exception cref="LockServiceException">The service rejected the request, for example for lack of a permission.</exception>
+    public virtual Task ConsumeAsync<T>(
         string queue,
-        Func<MessageReply, CancellationToken, Task> handler,
-        WorkerOptions? options = null,
-        CancellationToken cancellation = default
-    ) => WorkUnderLeasesAsync(queue, (message, lease) => handler(message, lease.Lost), options, cancellation);
-
-    /// <summary>The same, for handlers that must know how long the message is theirs.</summary>
-    internal Task WorkUnderLeasesAsync(
-        string queue,
-        Func<MessageReply, Lease, Task> handler,
-        WorkerOptions? options,
-        CancellationToken cancellation
-    ) =>
-        new QueueWorker(
-            _calls,
-            ResourcePath.Of("queues", queue),
-            handler,
-            options ?? new WorkerOptions(),
-            _owner,
-            _clock,
-            _logger
-        ).RunAsync(cancellation);
-
-    /// <summary>Sets the settings of a queue, which is made if it does not exist. What is left out gets its default.</summary>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual async Task<QueueReply> SetAsync(string queue, SetQueueRequest settings, CancellationToken cancellation = default)
+        Func<QueueMessage<T>, CancellationToken, Task> handler,
+        ConsumerOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
     {
-        Call call = Call.Post(ResourcePath.Of("queues", queue), settings) with { Method = HttpMethod.Put };
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<QueueReply>();
+        ArgumentNullException.ThrowIfNull(handler);
+
+        // A type without serialization metadata fails here, before it can send every message to the dead letters.
+        Func<JsonText, T> deserialize = MessageJson.Deserializer<T>(_json);
+        return ConsumeWithLeasesAsync(
+            queue,
+            (message, lease) => handler(QueueMessage<T>.Of(message, deserialize(message.Body)), lease.Lost),
+            options,
+            cancellationToken
+        );
     }
 
-    /// <summary>Lets a queue hand out no more messages, to nobody, until it is resumed. It takes messages all the while.</summary>
-    /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
-    public virtual Task<QueueReply> PauseAsync(string queue, string? reason = null, CancellationToken cancellation = default) =>
-        ChangeAsync(queue, "pause", reason, cancellation);
-
-    /// <summary>Lets a paused queue hand out messages again.</summary>
-    /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
-    public virtual Task<QueueReply> ResumeAsync(string queue, string? reason = null, CancellationToken cancellation = default) =>
-        ChangeAsync(queue, "resume", reason, cancellation);
-
-    /// <summary>Removes a queue with all its messages.</summary>
-    /// <returns>False if there was none.</returns>
-    /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual Task<bool> RemoveAsync(string queue, string? reason = null, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("queues", queue), ("reason", reason)), cancellation);
-
-    /// <summary>The state of a queue; null if there is none.</summary>
-    public virtual Task<QueueReply?> FindAsync(string queue, CancellationToken cancellation = default) =>
-        _calls.FindAsync<QueueReply>(ResourcePath.Of("queues", queue), cancellation);
-
-    /// <summary>Follows the queue, over all interruptions, until the reader stops: tells the messages that become dead letters.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<QueueReply, QueueEventReply>> FollowAsync(
+    /// <inheritdoc cref="ConsumeAsync{T}"/>
+    public Task ConsumeAsync(
         string queue,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<QueueReply, QueueEventReply>($"{ResourcePath.Of("queues", queue)}/events", cancellation);
+        Func<QueueMessage<JsonText>, CancellationToken, Task> handler,
+        ConsumerOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => ConsumeAsync<JsonText>(queue, handler, options, cancellationToken);
 
-    /// <summary>All queues, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<QueueReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<QueueListReply, QueueReply>("/v1/queues", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+    /// <summary>Consumes with a handler that receives the lease itself. <c>lockctl</c> needs its remaining time.</summary>
+    internal Task ConsumeWithLeasesAsync(
+        string queue,
+        Func<MessageReply, Lease, Task> handler,
+        ConsumerOptions? options,
+        CancellationToken cancellationToken
+    )
+    {
+        options ??= new ConsumerOptions();
+        options.ThrowIfInvalid();
+        var consumer = new QueueConsumer(_calls, ResourcePath.Of("queues", queue), handler, options, _owner, _clock, _logger);
+        return consumer.RunAsync(cancellationToken);
+    }
 
-    private async Task<QueueReply> ChangeAsync(string queue, string verb, string? reason, CancellationToken cancellation)
+    /// <summary>Replaces a queue's settings, creating the queue if necessary. Omitted settings return to their defaults.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual async Task<QueueReply> SetAsync(string queue, SetQueueRequest settings, CancellationToken cancellationToken = default)
+    {
+        Call call = Call.Post(ResourcePath.Of("queues", queue), settings) with { Method = HttpMethod.Put };
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<QueueReply>();
+    }
+
+    /// <summary>Stops all deliveries from a queue until it is resumed. The queue still accepts messages.</summary>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
+    public virtual Task<QueueReply> PauseAsync(string queue, string? reason = null, CancellationToken cancellationToken = default) =>
+        ChangeAsync(queue, "pause", reason, cancellationToken);
+
+    /// <summary>Resumes deliveries from a paused queue.</summary>
+    /// <exception cref="LockServiceException">The queue does not exist, or the request failed.</exception>
+    public virtual Task<QueueReply> ResumeAsync(string queue, string? reason = null, CancellationToken cancellationToken = default) =>
+        ChangeAsync(queue, "resume", reason, cancellationToken);
+
+    /// <summary>Deletes a queue and all its messages.</summary>
+    /// <returns>False if the queue did not exist.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual Task<bool> RemoveAsync(string queue, string? reason = null, CancellationToken cancellationToken = default) =>
+        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("queues", queue), ("reason", reason)), cancellationToken);
+
+    /// <summary>Reads a queue's settings and message counts, or returns null if it does not exist.</summary>
+    public virtual Task<QueueReply?> GetAsync(string queue, CancellationToken cancellationToken = default) =>
+        _calls.ReadOrNullAsync<QueueReply>(ResourcePath.Of("queues", queue), cancellationToken);
+
+    /// <summary>
+    /// Streams the queue's state and then an event for each new dead letter, until cancelled. Reconnects after any outage.
+    /// </summary>
+    public virtual IAsyncEnumerable<ServiceEvent<QueueReply, QueueEventReply>> WatchAsync(
+        string queue,
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<QueueReply, QueueEventReply>($"{ResourcePath.Of("queues", queue)}/events", cancellationToken);
+
+    /// <summary>Lists queues, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<QueueReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        _calls.ListAsync<QueueListReply, QueueReply>(
+            "/v1/queues",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellationToken
+        );
+
+    private async Task<QueueReply> ChangeAsync(string queue, string verb, string? reason, CancellationToken cancellationToken)
     {
         Call call = Call.Change(HttpMethod.Post, ResourcePath.WithQuery($"{ResourcePath.Of("queues", queue)}/{verb}", ("reason", reason)));
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<QueueReply>();
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<QueueReply>();
     }
 }
 
-/// <summary>How to work on a queue.</summary>
-public sealed record WorkerOptions
+/// <summary>Options for one enqueued message.</summary>
+public sealed record EnqueueOptions
 {
-    /// <summary>How many messages are worked on at once. Default 1, range 1 to 100.</summary>
+    /// <summary>How long the message stays invisible before its first delivery. Default 0, range 0 to 7 days.</summary>
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>Messages with a higher priority are delivered first. Default 0, range 0 to 9.</summary>
+    public int Priority { get; init; }
+
+    /// <summary>How long an unacknowledged message is kept. Range 1 ms to 14 days. Default: null, for no limit of its own.</summary>
+    public TimeSpan? Ttl { get; init; }
+
+    /// <summary>Drops the message if another with this key was enqueued within the queue's deduplication window. Default: none.</summary>
+    public string? DeduplicationKey { get; init; }
+
+    /// <summary>Messages with the same group id are delivered one at a time, in order. Default: none.</summary>
+    public string? GroupId { get; init; }
+
+    internal NewMessage ToMessage(JsonText body) =>
+        new()
+        {
+            Body = body,
+            DelayMs = (long)Delay.TotalMilliseconds,
+            Priority = Priority,
+            TtlMs = (long?)Ttl?.TotalMilliseconds,
+            DeduplicationKey = DeduplicationKey,
+            GroupId = GroupId,
+        };
+}
+
+/// <summary>Options for a queue consumer.</summary>
+public sealed record ConsumerOptions
+{
+    /// <summary>The number of handlers that run at the same time. Default 1, range 1 to 100.</summary>
     public int Concurrency { get; init; } = 1;
 
-    /// <summary>For how long a message is hidden from others if this process dies. Default 30 s, range 500 ms to 24 h. It is extended while its handler works.</summary>
+    /// <summary>
+    /// The visibility timeout: how long a message stays hidden from other consumers if this process dies. It is extended while the handler
+    /// runs. Default 30 s, range 500 ms to 24 h.
+    /// </summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>After what time a message comes back whose handler failed for the first time. Default 1 s, range 0 to 7 days.</summary>
-    public TimeSpan FirstPause { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>The longest pause. Default 5 min, range 0 to 7 days.</summary>
-    public TimeSpan LongestPause { get; init; } = TimeSpan.FromMinutes(5);
-
-    internal TimeSpan PauseAfter(int deliveries)
-    {
-        double pause = FirstPause.TotalMilliseconds * Math.Pow(2, deliveries - 1);
-        return pause < LongestPause.TotalMilliseconds ? TimeSpan.FromMilliseconds(pause) : LongestPause;
-    }
+    /// <summary>
+    /// The delay before a message is delivered again after its handler failed. Default: null, which applies the queue's <c>backoffMs</c>
+    /// (0 unless you set it). Range 0 to 7 days.
+    /// </summary>
+    public TimeSpan? RetryDelay { get; init; }
 
     internal void ThrowIfInvalid()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Concurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Concurrency, (int)DequeueRequest.MaxMessages);
-        ArgumentOutOfRangeException.ThrowIfLessThan(Lease.TotalMilliseconds, LeaseLimits.MinTtlMs, nameof(Lease));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Lease.TotalMilliseconds, LeaseLimits.MaxTtlMs, nameof(Lease));
-        ArgumentOutOfRangeException.ThrowIfLessThan(FirstPause, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(LongestPause.TotalMilliseconds, NewMessage.MaxDelayMs, nameof(LongestPause));
+        ArgumentOutOfRangeException.ThrowIfLessThan(Lease, TimeSpan.FromMilliseconds(LeaseLimits.MinTtlMs));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Lease, TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs));
+        if (RetryDelay is { } delay)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero, nameof(RetryDelay));
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, TimeSpan.FromMilliseconds(NewMessage.MaxDelayMs), nameof(RetryDelay));
+        }
     }
 }

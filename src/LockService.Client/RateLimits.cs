@@ -1,88 +1,89 @@
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.RateLimits;
 
 namespace LockService.Client;
 
-/// <summary>How often something may happen, for all machines together.</summary>
+/// <summary>Rate limits that all clients share.</summary>
 public class RateLimits
 {
     private const string Kind = "rate-limits";
 
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected RateLimits() { }
 
     internal RateLimits(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Takes from a limit, at once or within <see cref="TakeRateLimitRequest.WaitMs"/>.</summary>
-    /// <returns>Whether it was allowed; if not, when there is enough. Nothing was taken then.</returns>
-    /// <exception cref="LockServiceException">The service refused the request itself, or was away for too long.</exception>
+    /// <summary>Takes tokens from a rate limit, waiting for up to <see cref="TakeRateLimitRequest.WaitMs"/>.</summary>
+    /// <returns>Whether the request is allowed. If not, nothing was taken, and the result says when to retry.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual async Task<TakeRateLimitReply> TakeAsync(
         string name,
         TakeRateLimitRequest request,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(request);
         Call call = Call.Post($"{ResourcePath.Of(Kind, name)}/take", request, TimeSpan.FromMilliseconds(request.WaitMs));
-        Answer answer = await _calls.SendAsync(call, cancellation).ConfigureAwait(false);
-        // The problem says the same as the reply, and that it is not allowed.
-        return (answer.IsUnless(RateLimitErrorCodes.RateLimited) ? answer : answer with { Problem = null }).Read<TakeRateLimitReply>();
+        CallResult result = await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+        // The rate-limited problem has the same fields as the success response, with allowed set to false.
+        return (
+            result.SucceededUnless(RateLimitErrorCodes.RateLimited) ? result : result with { Problem = null }
+        ).Read<TakeRateLimitReply>();
     }
 
-    /// <summary>Takes from several limits: from all of them, or from none.</summary>
-    /// <returns>What was taken, in the order of the request.</returns>
+    /// <summary>Takes tokens from several rate limits atomically: from all of them or none.</summary>
+    /// <returns>One result per limit, in the order of the request.</returns>
     /// <exception cref="LockServiceException">
-    /// One of them has not enough: then <see cref="LockServiceException.Problem"/> is a <see cref="RateLimitedProblem"/>. Or the service refused the request itself, or was away
-    /// for too long.
+    /// One of the limits is exhausted (<see cref="RateLimitedProblem"/>), or the request failed.
     /// </exception>
     public virtual async Task<IReadOnlyList<TakeRateLimitReply>> TakeAllAsync(
         IReadOnlyList<RateLimitToTake> limits,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     ) =>
         (
             await _calls
-                .SendAsync(Call.Post($"/v1/{Kind}/take", new TakeRateLimitsRequest { Limits = limits }), cancellation)
+                .SendAsync(Call.Post($"/v1/{Kind}/take", new TakeRateLimitsRequest { Limits = limits }), cancellationToken)
                 .ConfigureAwait(false)
         )
             .Read<TakeRateLimitsReply>()
             .Limits;
 
-    /// <summary>Gives back what was taken and not used, in the window in which it was taken: later it would be what others have taken.</summary>
-    public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellation = default) =>
+    /// <summary>Refunds unused tokens. Call it within the window in which they were taken, or it refunds other clients' tokens.</summary>
+    public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellationToken = default) =>
         (
             await _calls
                 .SendAsync(
                     Call.Post($"{ResourcePath.Of(Kind, name)}/give-back", new GiveBackRateLimitRequest { Cost = cost }),
-                    cancellation
+                    cancellationToken
                 )
                 .ConfigureAwait(false)
-        ).ThrowIfRefused();
+        ).ThrowIfFailed();
 
-    /// <summary>Forgets what was taken from a limit: for operators.</summary>
-    public virtual async Task ResetAsync(string name, string? reason = null, CancellationToken cancellation = default) =>
+    /// <summary>Refills a rate limit. Requires the admin permission.</summary>
+    public virtual async Task ResetAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
         (
             await _calls
                 .SendAsync(
                     Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of(Kind, name), ("reason", reason))),
-                    cancellation
+                    cancellationToken
                 )
                 .ConfigureAwait(false)
-        ).ThrowIfRefused();
+        ).ThrowIfFailed();
 
-    /// <summary>The limit as the last request left it; null if it is full.</summary>
-    public virtual Task<RateLimitReply?> FindAsync(string name, CancellationToken cancellation = default) =>
-        _calls.FindAsync<RateLimitReply>(ResourcePath.Of(Kind, name), cancellation);
+    /// <summary>Reads a rate limit as of its last use, or returns null if it is full.</summary>
+    public virtual Task<RateLimitReply?> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadOrNullAsync<RateLimitReply>(ResourcePath.Of(Kind, name), cancellationToken);
 
-    /// <summary>The limits from which something was taken lately, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<RateLimitReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
+    /// <summary>Lists the rate limits that were used recently, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<RateLimitReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _calls.ListAsync<RateLimitListReply, RateLimitReply>(
             $"/v1/{Kind}",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 }

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 
 namespace LockService.Client;
 
-/// <summary>What there is of one kind, by name. It is read page by page while somebody enumerates it.</summary>
-/// <typeparam name="T">One of them.</typeparam>
+/// <summary>A list of resources, ordered by name. Its pages are fetched during enumeration.</summary>
+/// <typeparam name="T">The resource's type.</typeparam>
 public sealed class ResourceList<T> : IAsyncEnumerable<T>
     where T : class
 {
@@ -11,13 +11,13 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
 
     private readonly Func<string?, IAsyncEnumerable<ListPage<T>>> _read;
 
-    /// <summary>For tests that replace the methods: a list without a service.</summary>
-    /// <param name="items">What is in it.</param>
-    /// <param name="prefixes">What one level has besides.</param>
+    /// <summary>Creates a list for unit tests, without a service.</summary>
+    /// <param name="items">The resources.</param>
+    /// <param name="prefixes">The prefixes that <see cref="OneLevelAsync"/> returns.</param>
     public ResourceList(IReadOnlyList<T> items, IReadOnlyList<string>? prefixes = null)
         : this(_ => PageAsync(new(items, null, prefixes))) { }
 
-    /// <param name="read">Reads all pages, with a delimiter or without.</param>
+    /// <param name="read">Fetches all pages, with an optional delimiter.</param>
     internal ResourceList(Func<string?, IAsyncEnumerable<ListPage<T>>> read) => _read = read;
 
     /// <inheritdoc/>
@@ -33,11 +33,12 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
     }
 
     /// <summary>
-    /// One level of names with slashes, like a folder. What goes on below it is told as one prefix, however much it is: give that to the same method to see the next level.
+    /// Lists one level, treating slashes as directory separators. Deeper names are folded into prefix entries. To descend, list again with
+    /// such a prefix.
     /// </summary>
-    public async IAsyncEnumerable<LevelEntry<T>> OneLevelAsync([EnumeratorCancellation] CancellationToken cancellation = default)
+    public async IAsyncEnumerable<LevelEntry<T>> OneLevelAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (ListPage<T> page in _read(Slash).WithCancellation(cancellation).ConfigureAwait(false))
+        await foreach (ListPage<T> page in _read(Slash).WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             foreach (string prefix in page.Prefixes ?? [])
             {
@@ -58,15 +59,15 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
     }
 }
 
-/// <summary>What is on one level of names: a resource, or the beginning of names that go on below it.</summary>
-/// <typeparam name="T">The resource.</typeparam>
-/// <param name="Prefix">Up to the slash, such as <c>shop/orders/</c>; null with a resource.</param>
-/// <param name="Item">The resource; null with a prefix.</param>
+/// <summary>An entry in a one-level listing: either a resource or a prefix of deeper names.</summary>
+/// <typeparam name="T">The resource's type.</typeparam>
+/// <param name="Prefix">A prefix that ends in a slash, such as <c>shop/orders/</c>; null for a resource.</param>
+/// <param name="Item">The resource; null for a prefix.</param>
 public sealed record LevelEntry<T>(string? Prefix, T? Item)
     where T : class;
 
-/// <summary>A page of a list.</summary>
-/// <param name="Items">What is on it.</param>
-/// <param name="Next">After what the next one begins; null if this is the last one.</param>
-/// <param name="Prefixes">With a delimiter: how names begin that go on below the level.</param>
+/// <summary>One page of a list.</summary>
+/// <param name="Items">The resources on this page.</param>
+/// <param name="Next">The cursor of the next page; null on the last page.</param>
+/// <param name="Prefixes">The prefixes of deeper names, if a delimiter was given.</param>
 internal readonly record struct ListPage<T>(IReadOnlyList<T> Items, string? Next, IReadOnlyList<string>? Prefixes = null);

@@ -1,10 +1,10 @@
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
-using LockService.Contracts;
+using LockService.Contracts.Semaphores;
 
 namespace LockService.Client;
 
-/// <summary>At most so many permits are out at a time; those of a pool are its members.</summary>
+/// <summary>Counting semaphores, and pools whose permits are named members.</summary>
 public class Semaphores
 {
     private readonly ServiceCaller _calls = null!;
@@ -12,82 +12,93 @@ public class Semaphores
     private readonly EventStream _events = null!;
     private readonly string _owner = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Semaphores() { }
 
     internal Semaphores(ServiceCaller calls, LeaseService leases, EventStream events, string owner) =>
         (_calls, _leases, _events, _owner) = (calls, leases, events, owner);
 
-    /// <summary>Gets permits, all or none, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <returns>The permits, held until the handle is disposed.</returns>
+    /// <summary>
+    /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/>. Waiters are served in order of arrival.
+    /// </summary>
+    /// <returns>The held permits. Dispose the handle to release them.</returns>
     /// <exception cref="LockServiceException">
-    /// There were not enough in time: then <see cref="LockServiceException.Problem"/> is a <see cref="NoPermitsProblem"/>. Or there is no such semaphore and the options name
-    /// no limit, or there is another limit; or the service refused, or was away for too long.
+    /// Too few permits were free when the wait ended (<see cref="NoPermitsProblem"/>), <see cref="PermitOptions.Limit"/> is missing or
+    /// differs from the semaphore's, or the request failed.
     /// </exception>
     public virtual async Task<PermitHandle> AcquireAsync(
         string name,
         PermitOptions? options = null,
-        CancellationToken cancellation = default
-    ) => (await AcquireAsync(name, options ?? new PermitOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+        CancellationToken cancellationToken = default
+    ) => (await AcquireAsync(name, options ?? new PermitOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Gets permits, all or none, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
-    /// <returns>The permits, held until the handle is disposed; null if there were not enough in time.</returns>
+    /// <summary>Acquires permits atomically, or returns null if too few are free after <see cref="LeaseOptions.Wait"/>.</summary>
+    /// <returns>The held permits. Dispose the handle to release them.</returns>
     /// <exception cref="LockServiceException">
-    /// There is no such semaphore and the options name no limit, or there is another limit; or the service refused, or was away for too long.
+    /// <see cref="PermitOptions.Limit"/> is missing or differs from the semaphore's, or the request failed.
     /// </exception>
     public virtual Task<PermitHandle?> TryAcquireAsync(
         string name,
         PermitOptions? options = null,
-        CancellationToken cancellation = default
-    ) => AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellation);
+        CancellationToken cancellationToken = default
+    ) => AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellationToken);
 
-    /// <summary>Sets how many permits there are, or the members of a pool. Holders keep what they have.</summary>
-    public virtual async Task<SemaphoreReply> SetAsync(string name, SetSemaphoreRequest settings, CancellationToken cancellation = default)
+    /// <summary>Sets a semaphore's limit or a pool's members. Current holders keep their permits.</summary>
+    public virtual async Task<SemaphoreReply> SetAsync(
+        string name,
+        SetSemaphoreRequest settings,
+        CancellationToken cancellationToken = default
+    )
     {
         Call call = Call.Post(ResourcePath.Of("semaphores", name), settings) with { Method = HttpMethod.Put };
-        return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<SemaphoreReply>();
+        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<SemaphoreReply>();
     }
 
-    /// <summary>Removes a semaphore.</summary>
-    /// <param name="name">The semaphore.</param>
-    /// <param name="force">Whether also while somebody holds permits, who learns it with the next renewal.</param>
-    /// <param name="reason">Why, for the service's log.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <returns>False if there was none.</returns>
-    /// <exception cref="LockServiceException">Somebody holds permits; or the service refused, or was away for too long.</exception>
+    /// <summary>Deletes a semaphore.</summary>
+    /// <param name="name">The semaphore's name.</param>
+    /// <param name="force">Whether to revoke the leases of current holders.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>False if the semaphore did not exist.</returns>
+    /// <exception cref="LockServiceException">Permits are held and <c>force</c> is false, or the request failed.</exception>
     public virtual Task<bool> RemoveAsync(
         string name,
         bool force = false,
         string? reason = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     ) =>
         _calls.RemoveAsync(
             ResourcePath.WithQuery(ResourcePath.Of("semaphores", name), ("force", force ? "true" : null), ("reason", reason)),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>Who holds permits, and who waits; null if there is no such semaphore.</summary>
-    public virtual Task<SemaphoreReply?> FindAsync(string name, CancellationToken cancellation = default) =>
-        _calls.FindAsync<SemaphoreReply>(ResourcePath.Of("semaphores", name), cancellation);
+    /// <summary>Reads a semaphore's holders and waiters, or returns null if it does not exist.</summary>
+    public virtual Task<SemaphoreReply?> GetAsync(string name, CancellationToken cancellationToken = default) =>
+        _calls.ReadOrNullAsync<SemaphoreReply>(ResourcePath.Of("semaphores", name), cancellationToken);
 
-    /// <summary>The semaphores that were set or are in use, by name.</summary>
-    /// <param name="prefix">What their names begin with.</param>
-    /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<SemaphoreReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
+    /// <summary>Lists the semaphores that are configured or in use, ordered by name.</summary>
+    /// <param name="prefix">Lists only names that start with this prefix.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    public virtual ResourceList<SemaphoreReply> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         _calls.ListAsync<SemaphoreListReply, SemaphoreReply>(
             "/v1/semaphores",
             prefix,
             page => new(page.Items, page.Next, page.Prefixes),
-            cancellation
+            cancellationToken
         );
 
-    /// <summary>Follows the semaphore, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<SemaphoreReply, SemaphoreEventReply>> FollowAsync(
+    /// <summary>Streams the semaphore's state and then its events until cancelled. Reconnects after any outage.</summary>
+    public virtual IAsyncEnumerable<ServiceEvent<SemaphoreReply, SemaphoreEventReply>> WatchAsync(
         string name,
-        CancellationToken cancellation = default
-    ) => _events.FollowAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellation);
+        CancellationToken cancellationToken = default
+    ) => _events.WatchAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellationToken);
 
-    private async Task<PermitHandle?> AcquireAsync(string name, PermitOptions options, string? refusal, CancellationToken cancellation)
+    private async Task<PermitHandle?> AcquireAsync(
+        string name,
+        PermitOptions options,
+        string? timeoutCode,
+        CancellationToken cancellationToken
+    )
     {
         AcquirePermitsRequest Request(long waitMs) =>
             new()
@@ -105,44 +116,45 @@ public class Semaphores
                 $"{ResourcePath.Of("semaphores", name)}/acquire",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                refusal,
+                timeoutCode,
                 options,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
         return granted is null ? null : new PermitHandle(_leases, granted, options.Ttl);
     }
 }
 
-/// <summary>How to hold permits.</summary>
+/// <summary>Options for acquiring permits.</summary>
 public sealed record PermitOptions : LeaseOptions
 {
-    /// <summary>How many, all or none. Default 1, range 1 to 1,000,000.</summary>
+    /// <summary>The number of permits to acquire. Default 1, range 1 to 1,000,000.</summary>
     public int Permits { get; init; } = 1;
 
     /// <summary>
-    /// How many there shall be if nobody has set it; another number than the one in force is refused. Default: null, for one that exists; range 1 to 1,000,000.
+    /// The total number of permits. It creates the semaphore if necessary, and must match the limit of an existing one. Default: null,
+    /// which requires an existing semaphore. Range 1 to 1,000,000.
     /// </summary>
     public int? Limit { get; init; }
 }
 
-/// <summary>Permits that are held.</summary>
+/// <summary>Held permits. Disposing the handle releases them.</summary>
 public class PermitHandle : LeaseHandle
 {
     internal PermitHandle(LeaseService leases, Granted<PermitLeaseReply> granted, TimeSpan ttl)
         : base(leases, granted.Lease, granted.Reply.FencingToken, ttl) =>
         (Permits, Members) = (granted.Reply.Permits, granted.Reply.Members ?? []);
 
-    /// <summary>For tests: a handle without permits.</summary>
-    /// <param name="permits">How many it says it holds.</param>
-    /// <param name="fencingToken">Its token.</param>
-    /// <param name="lost">Makes it lost.</param>
+    /// <summary>Creates a handle for unit tests, without a service.</summary>
+    /// <param name="permits">The number of permits.</param>
+    /// <param name="fencingToken">The fencing token.</param>
+    /// <param name="lost">Cancel this token to simulate the loss of the permits.</param>
     public PermitHandle(int permits, long fencingToken, CancellationToken lost = default)
         : base(fencingToken, lost) => (Permits, Members) = (permits, []);
 
-    /// <summary>How many.</summary>
+    /// <summary>The number of held permits.</summary>
     public int Permits { get; }
 
-    /// <summary>Of a pool: which members are this holder's alone.</summary>
+    /// <summary>The pool members assigned to this holder; empty for a plain semaphore.</summary>
     public IReadOnlyList<string> Members { get; }
 }

@@ -1,11 +1,11 @@
 namespace LockService.Client;
 
-/// <summary>Something that happened to a lock, a semaphore, an election, a group or a barrier.</summary>
-/// <typeparam name="TState">The whole state.</typeparam>
-/// <typeparam name="TChange">One change.</typeparam>
-/// <param name="Type">What happened, in one word, such as <c>acquired</c>; <c>resync</c> if this is the state as it is now.</param>
-/// <param name="State">With <c>resync</c>: the state. It comes first, and wherever events may be missing.</param>
-/// <param name="Change">With everything else: whom it is about.</param>
+/// <summary>An event of a watched resource.</summary>
+/// <typeparam name="TState">The type of the resource's full state.</typeparam>
+/// <typeparam name="TChange">The type of one change.</typeparam>
+/// <param name="Type">The event's name, such as <c>acquired</c>, or <c>resync</c> for a full state.</param>
+/// <param name="State">The current state, for <c>resync</c>. It is sent first, and again whenever events may have been missed.</param>
+/// <param name="Change">The change, for every other event.</param>
 public sealed record ServiceEvent<TState, TChange>(string Type, TState? State, TChange? Change)
     where TState : class
     where TChange : class;

@@ -1,23 +1,24 @@
 using LockService.Client.Calls;
 using LockService.Contracts;
+using LockService.Contracts.Transactions;
 
 namespace LockService.Client;
 
-/// <summary>Changes of counters, queues, configuration and leases that happen together or not at all.</summary>
+/// <summary>Transactions, which atomically apply operations on counters, queues, configuration and leases.</summary>
 public class Transactions
 {
     private readonly ServiceCaller _calls = null!;
 
-    /// <summary>For tests that replace the methods.</summary>
+    /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Transactions() { }
 
     internal Transactions(ServiceCaller calls) => _calls = calls;
 
-    /// <summary>Runs a transaction, once.</summary>
-    /// <returns>Whether the conditions held, and what became of each operation.</returns>
+    /// <summary>Runs a transaction exactly once.</summary>
+    /// <returns>Whether the conditions held, and the result of each operation.</returns>
     /// <exception cref="LockServiceException">
-    /// One operation was refused, and so nothing was done: <see cref="Problem.Index"/> tells which one. Or the service refused, or was away for too long.
+    /// An operation was rejected, so nothing was applied (<see cref="Problem.Index"/> identifies it), or the request failed.
     /// </exception>
-    public virtual async Task<TransactionReply> RunAsync(TransactionRequest request, CancellationToken cancellation = default) =>
-        (await _calls.SendAsync(Call.Post("/v1/transactions", request), cancellation).ConfigureAwait(false)).Read<TransactionReply>();
+    public virtual async Task<TransactionReply> RunAsync(TransactionRequest request, CancellationToken cancellationToken = default) =>
+        (await _calls.SendAsync(Call.Post("/v1/transactions", request), cancellationToken).ConfigureAwait(false)).Read<TransactionReply>();
 }

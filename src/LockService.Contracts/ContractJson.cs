@@ -2,28 +2,45 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using LockService.Contracts.Audit;
+using LockService.Contracts.Barriers;
+using LockService.Contracts.Configuration;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Dapr;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Fences;
+using LockService.Contracts.Groups;
 using LockService.Contracts.Json;
+using LockService.Contracts.Leases;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Once;
+using LockService.Contracts.Queues;
+using LockService.Contracts.RateLimits;
+using LockService.Contracts.Schedules;
+using LockService.Contracts.Semaphores;
+using LockService.Contracts.Service;
+using LockService.Contracts.Terraform;
+using LockService.Contracts.Transactions;
 
 namespace LockService.Contracts;
 
 /// <summary>
-/// How the contract's records become JSON and back. Members that are not known are skipped, since a later version may answer with more; the
-/// service itself refuses them in requests.
+/// JSON serialization settings for all request and response types. Unknown fields are ignored, so that a client keeps working when a later
+/// version of the service adds fields to a response. The service itself rejects unknown fields in requests.
 /// </summary>
 /// <remarks>
-/// Requests are records with setters, because generated code gives a member that is left out of the JSON the default of its type, not of
-/// its initializer, if it can only be set at initialization.
+/// Request types have setters instead of init-only properties. For an init-only property that is missing from the JSON, source-generated
+/// deserializers assign the type's default value and so overwrite the property's initializer.
 /// </remarks>
 public static class ContractJson
 {
-    /// <summary>How deeply objects and arrays may be nested.</summary>
+    /// <summary>The maximum nesting depth of objects and arrays in a request.</summary>
     public const int MaxDepth = 64;
 
-#if NO_GENERATED_MESSAGES
-    /// <summary>For a program that is compiled while somebody waits for it: half of the compiler's work would be the code that is generated for messages.</summary>
-    private static IJsonTypeInfoResolver Messages { get; } = new DefaultJsonTypeInfoResolver();
-#else
-    /// <summary>The messages of every resource; each of them lists its own.</summary>
+    /// <summary>How deeply a response may be nested. A response wraps stored values, such as message bodies, in more levels than their request had.</summary>
+    public const int MaxResponseDepth = MaxDepth + 8;
+
+    /// <summary>The combined source-generated metadata of all request and response types.</summary>
     private static IJsonTypeInfoResolver Messages { get; } =
         JsonTypeInfoResolver.Combine(
             SharedJson.Default,
@@ -46,21 +63,20 @@ public static class ContractJson
             TerraformJson.Default,
             DaprJson.Default
         );
-#endif
 
-    /// <summary>The rules for all messages.</summary>
+    /// <summary>The serializer options for all request and response types.</summary>
     public static JsonSerializerOptions Options { get; } =
         new()
         {
             TypeInfoResolver = Messages,
             PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
             DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-            MaxDepth = MaxDepth,
+            MaxDepth = MaxResponseDepth,
             Converters = { new TimestampConverter() },
-            // The default would write every letter beyond ASCII as an escape, to be safe inside HTML; the contract's JSON is never served as HTML.
+            // The default encoder escapes all non-ASCII characters to be safe inside HTML. This JSON is never served as HTML.
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         };
 
-    /// <summary>How one kind of message becomes JSON and back.</summary>
+    /// <summary>Returns the serialization metadata of a request or response type.</summary>
     public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 }

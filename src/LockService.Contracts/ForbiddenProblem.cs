@@ -1,8 +1,8 @@
 namespace LockService.Contracts;
 
-/// <summary>The caller lacks a permission.</summary>
+/// <summary>The client lacks a required permission.</summary>
 public sealed record ForbiddenProblem : Problem
 {
-    /// <summary>With forbidden: the permission, in the words of the service's file of principals.</summary>
+    /// <summary>The missing permission in the syntax of the principals file, such as `use locks/report`.</summary>
     public string? Missing { get; init; }
 }

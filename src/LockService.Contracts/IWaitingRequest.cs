@@ -1,8 +1,8 @@
 namespace LockService.Contracts;
 
-/// <summary>A request whose answer the service may hold back until it can do what is wanted.</summary>
-public interface IWaitingRequest : ICheckedRequest
+/// <summary>A request that can wait on the server (long polling) until it can be fulfilled.</summary>
+public interface IWaitingRequest
 {
-    /// <summary>For how long, in milliseconds, from 0 to <see cref="LeaseLimits.MaxWaitMs"/>.</summary>
+    /// <summary>The maximum time to wait, in milliseconds, from 0 to <see cref="LeaseLimits.MaxWaitMs"/>.</summary>
     long WaitMs { get; set; }
 }

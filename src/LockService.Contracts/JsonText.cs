@@ -4,16 +4,16 @@ using LockService.Contracts.Json;
 
 namespace LockService.Contracts;
 
-/// <summary>A JSON value of any kind, null included, as its sender wrote it.</summary>
-/// <param name="Utf8">The text; empty if there was none, which no JSON value is.</param>
+/// <summary>Any JSON value, including null, kept exactly as the sender wrote it.</summary>
+/// <param name="Utf8">The JSON text in UTF-8, or empty if the value is missing.</param>
 [JsonConverter(typeof(JsonTextConverter))]
 public readonly record struct JsonText(ReadOnlyMemory<byte> Utf8)
 {
-    /// <summary>Whether there was no value: the member was left out.</summary>
+    /// <summary>Whether the field was omitted.</summary>
     [JsonIgnore]
     public bool IsMissing => Utf8.IsEmpty;
 
-    /// <summary>Whether the value is null.</summary>
+    /// <summary>Whether the value is the JSON literal null.</summary>
     [JsonIgnore]
     public bool IsNull => Utf8.Span.SequenceEqual("null"u8);
 

@@ -1,26 +1,28 @@
 namespace LockService.Contracts;
 
-/// <summary>The ranges of the durations that several requests have.</summary>
+/// <summary>Limits and defaults shared by the requests that grant or renew leases.</summary>
 public static class LeaseLimits
 {
-    /// <summary>The shortest lease. Below it a pause of the runtime or a retransmission would end leases of healthy holders.</summary>
+    /// <summary>
+    /// The minimum TTL. With less, a garbage collection pause or a TCP retransmission could expire the lease of a healthy holder.
+    /// </summary>
     public const long MinTtlMs = 500;
 
-    /// <summary>The longest lease, a day: a crashed holder blocks that long.</summary>
+    /// <summary>The maximum TTL, one day. A holder that crashes blocks the resource for up to its TTL.</summary>
     public const long MaxTtlMs = 86_400_000;
 
-    /// <summary>The lease if none is asked for.</summary>
+    /// <summary>The TTL used if the request does not specify one.</summary>
     public const long DefaultTtlMs = 30_000;
 
-    /// <summary>The longest wait, ten minutes: few proxies keep a request open longer.</summary>
+    /// <summary>The maximum wait, ten minutes. Few proxies keep a request open for longer.</summary>
     public const long MaxWaitMs = 600_000;
 
-    /// <summary>The highest priority of one who waits.</summary>
+    /// <summary>The highest priority of a waiter.</summary>
     public const long MaxPriority = 9;
 
-    /// <summary>The longest lock delay, ten minutes: nobody can get the lock meanwhile, unless it is force-released.</summary>
+    /// <summary>The maximum lock delay, ten minutes. During the delay the lock cannot be acquired unless it is force-released.</summary>
     public const long MaxLockDelayMs = 600_000;
 
-    /// <summary>The longest minimum hold, 31 days: what is done once a month.</summary>
+    /// <summary>The maximum value of a minimum hold time: 31 days, enough for a monthly job.</summary>
     public const long MaxMinHoldMs = 2_678_400_000;
 }

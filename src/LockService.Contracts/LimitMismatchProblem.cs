@@ -1,8 +1,8 @@
 namespace LockService.Contracts;
 
-/// <summary>Others use the same under another limit than the request names.</summary>
+/// <summary>The request's limit, number of parties or number of partitions differs from the value that is in effect.</summary>
 public sealed record LimitMismatchProblem : Problem
 {
-    /// <summary>With limit-mismatch: the one in force.</summary>
+    /// <summary>The value that is in effect.</summary>
     public long? Limit { get; init; }
 }

@@ -1,20 +1,21 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using LockService.Contracts.Locks;
 
 namespace LockService.Contracts;
 
-/// <summary>Why a request was not carried out, as RFC 9457 describes it. Every error of the service has this shape.</summary>
+/// <summary>An error response in the problem details format of RFC 9457. Every error from the service has this shape.</summary>
 /// <remarks>
-/// What only one kind of problem tells is in a record of its own, beside the resource, such as <see cref="LockHeldProblem"/>. A client reads
-/// this record first, and the other one if <see cref="Code"/> says so.
+/// Some errors have additional fields, declared in a derived record such as <see cref="LockHeldProblem"/>. Deserialize this record first,
+/// and then the derived record that <see cref="Code"/> indicates.
 /// </remarks>
 public record Problem
 {
-    /// <summary>Where the service says what this kind of problem means and what to do: <c>/problems/</c> and the code.</summary>
+    /// <summary>The path at which the service explains this error and how to handle it: <c>/problems/</c> followed by the code.</summary>
     [Required, JsonPropertyOrder(-1)]
     public string Type { get; init; } = "";
 
-    /// <summary>The kind of problem in a few words, always the same for one code.</summary>
+    /// <summary>A short summary of this kind of error.</summary>
     [Required, JsonPropertyOrder(-1)]
     public string Title { get; init; } = "";
 
@@ -22,31 +23,36 @@ public record Problem
     [Required, JsonPropertyOrder(-1)]
     public int Status { get; init; }
 
-    /// <summary>This occurrence in one sentence, for people.</summary>
+    /// <summary>A human-readable explanation of this occurrence.</summary>
     [Required, JsonPropertyOrder(-1)]
     public string Detail { get; init; } = "";
 
-    /// <summary>The stable code for programs to switch on.</summary>
+    /// <summary>A stable, machine-readable error code. Branch on this field, not on the title or detail.</summary>
     [Required, JsonPropertyOrder(-1)]
     public string Code { get; init; } = "";
 
-    /// <summary>Finds the request in the logs and traces of the service; that of <c>traceparent</c> if the request had one.</summary>
+    /// <summary>
+    /// The id under which the request appears in the service's logs and traces. It is taken from <c>traceparent</c> if the request had that
+    /// header.
+    /// </summary>
     [Required, JsonPropertyOrder(-1)]
     public string TraceId { get; init; } = "";
 
-    /// <summary>With invalid-request: what is wrong, by the name of the member, parameter or header.</summary>
+    /// <summary>For `invalid-request`: the validation errors, keyed by the name of the field, parameter or header.</summary>
     [JsonPropertyOrder(-1)]
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Errors { get; init; }
 
-    /// <summary>In the answer to a transaction: which of its operations was refused, counted from 0. Nothing was done.</summary>
+    /// <summary>For a transaction: the zero-based index of the operation that failed. None of the operations was applied.</summary>
     [JsonPropertyOrder(1)]
     public int? Index { get; init; }
 
-    /// <summary>With lease-lost from a queue: the lease, as an answer about several leases tells it.</summary>
+    /// <summary>For `lease-lost` from ack, nack or extend: the lost lease id, in the same form as in a successful response.</summary>
     [JsonPropertyOrder(1)]
     public IReadOnlyList<string>? Lost { get; init; }
 
-    /// <summary>When trying again may make sense; the header Retry-After says the same in seconds.</summary>
+    /// <summary>
+    /// The suggested delay before a retry, in milliseconds. The `Retry-After` header has the same delay, rounded up to seconds.
+    /// </summary>
     [JsonPropertyOrder(1)]
     public long? RetryAfterMs { get; init; }
 }

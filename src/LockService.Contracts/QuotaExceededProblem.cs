@@ -1,14 +1,17 @@
 namespace LockService.Contracts;
 
-/// <summary>The caller, or all callers together, have as much of something as they may have.</summary>
+/// <summary>A limit of one principal, or of the whole service, is reached.</summary>
 public sealed record QuotaExceededProblem : Problem
 {
-    /// <summary>With quota-exceeded: what there is no more of, in a few words.</summary>
+    /// <summary>The limited resource, such as `stored bytes`.</summary>
     public string? What { get; init; }
 
-    /// <summary>With quota-exceeded: how much of it is in use.</summary>
+    /// <summary>The current usage.</summary>
     public long? Used { get; init; }
 
-    /// <summary>With quota-exceeded: how much of it may be in use.</summary>
+    /// <summary>The limit, in the same unit as `used`.</summary>
     public long? Limit { get; init; }
+
+    /// <summary>The server setting that raises the limit. Omitted if the limit is fixed.</summary>
+    public string? Setting { get; init; }
 }

@@ -1,14 +1,12 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
 namespace LockService.Contracts;
 
-/// <summary>Which lease to end.</summary>
-public sealed record ReleaseRequest : ICheckedRequest
+/// <summary>A request to release a lease.</summary>
+public sealed record ReleaseRequest
 {
-    /// <summary>The secret from the answer to acquire.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id that was returned when the lease was granted.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => errors.RequireLeaseId("leaseId", LeaseId);
 }

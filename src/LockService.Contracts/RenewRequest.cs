@@ -1,22 +1,18 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
 namespace LockService.Contracts;
 
-/// <summary>Which lease to renew.</summary>
-public sealed record RenewRequest : ICheckedRequest
+/// <summary>A request to renew a lease.</summary>
+public sealed record RenewRequest
 {
-    /// <summary>The secret from the answer to acquire.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id that was returned when the lease was granted.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>The lease from this request on; the present one's TTL if left out.</summary>
+    /// <summary>
+    /// The new time to live in milliseconds, counted from when you send this request. If omitted, the lease's current TTL is used.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? TtlMs { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        errors.RequireRange("ttlMs", TtlMs ?? LeaseLimits.DefaultTtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-    }
 }

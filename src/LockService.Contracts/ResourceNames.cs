@@ -1,79 +1,94 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
+using LockService.Contracts.Validation;
 
 namespace LockService.Contracts;
 
-/// <summary>The rules for the names of locks, counters and queues.</summary>
+/// <summary>
+/// The rules for the names of locks, counters, queues and all other resources. A name is 1 to 200 bytes of printable Unicode in UTF-8, without
+/// <c>*</c>. It does not start with a dot, and no segment between slashes is empty, <c>.</c> or <c>..</c>. Names are compared byte by byte, without
+/// case folding or Unicode normalization.
+/// </summary>
 public static class ResourceNames
 {
-    /// <summary>The longest name, in bytes of UTF-8.</summary>
+    /// <summary>The maximum length of a name, in bytes of UTF-8.</summary>
     public const int MaxLength = 200;
 
-    /// <summary>The rule as a regular expression, for the document. Of other characters than those of ASCII it says nothing.</summary>
-    public const string Pattern = $@"^{Letter}{Any}*(/(\.{{0,2}}{Letter}{Any}*|\.{{3}}{Any}*))*$";
+    /// <summary>The rules as a JSON Schema pattern. It omits the length in bytes and the few unprintable characters above U+009F.</summary>
+    public const string Pattern = $@"^{NotDotOrSlash}{NotSlash}*(/(\.{{0,2}}{NotDotOrSlash}{NotSlash}*|\.{{3}}{NotSlash}*))*$";
 
-    /// <summary>The rule of <see cref="IsBeginning"/> in the same way, and for nothing.</summary>
-    public const string BeginningPattern = $"^({Letter}({Any}|/)*)?$";
+    /// <summary>The rules of <see cref="FindPrefixError"/> as a JSON Schema pattern.</summary>
+    public const string PrefixPattern = $"^({NotDotOrSlash}({NotSlash}|/)*)?$";
 
-    /// <summary>Whatever a name may have but dots and slashes.</summary>
-    private const string Letter = @"[^\x00-,./;-?\[-^`{-\x7F]";
-
-    /// <summary>Whatever a name may have but slashes.</summary>
-    private const string Any = @"[^\x00-,/;-?\[-^`{-\x7F]";
-
-    /// <summary>The rule for people, as the rest of a sentence.</summary>
-    public const string Rule =
-        "must have 1 to 200 bytes of letters and digits of any script, in Unicode's form C, and of . _ : @ ~ - /, must not begin with a dot, and must have no part between slashes that is empty, . or ..";
-
-    /// <summary>What ends a part of a name.</summary>
+    /// <summary>Separates the segments of a name.</summary>
     public const char Separator = '/';
 
-    private const string Plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:@~-";
+    private const string NotDotOrSlash = @"[^\x00-\x1F\x7F-\x9F*./]";
+    private const string NotSlash = @"[^\x00-\x1F\x7F-\x9F*/]";
 
-    private static readonly SearchValues<char> s_plain = SearchValues.Create(Plain);
+    /// <summary>Whether the text is a valid name.</summary>
+    public static bool IsValid(string? name) => name is not null && FindError(name) is null;
 
-    /// <summary>Whether the name keeps the rule.</summary>
-    public static bool IsValid(string? name) =>
-        IsBeginning(name)
-        && (name.AsSpan().IndexOfAnyExcept(s_plain) < 0 || !name!.Split(Separator).Any(part => part is "" or "." or ".."));
-
-    /// <summary>Whether names that keep the rule may begin so.</summary>
-    public static bool IsBeginning(string? text)
+    /// <summary>Checks a name.</summary>
+    /// <returns>Null if it is valid; otherwise the rest of a sentence that starts with "The name", naming the offending character if there is one.</returns>
+    public static string? FindError(string name)
     {
-        if (text is not { Length: > 0 and <= MaxLength } || text[0] is '.' or Separator)
+        if (FindPrefixError(name) is { } error)
         {
-            return false;
+            return error;
         }
 
-        if (text.AsSpan().IndexOfAnyExcept(s_plain) < 0)
+        if (name.Length == 0)
         {
-            return true;
+            return "must not be empty.";
         }
 
-        foreach (Rune rune in text.EnumerateRunes())
+        if (name.Contains(Separator, StringComparison.Ordinal) && name.Split(Separator).Any(segment => segment is "" or "." or ".."))
         {
-            if (
-                rune.IsAscii
-                    ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal)
-                    : !IsOfSomeScript(rune)
-            )
-            {
-                return false;
-            }
+            return $"must not end with '/' or have a segment between slashes that is empty, '.' or '..', but is {ValidationErrors.Quote(name)}.";
         }
 
-        return Encoding.UTF8.GetByteCount(text) <= MaxLength && NormalFormC.Has(text);
+        return null;
     }
 
-    private static bool IsOfSomeScript(Rune rune) =>
-        Rune.GetUnicodeCategory(rune)
-            is UnicodeCategory.UppercaseLetter
-                or UnicodeCategory.LowercaseLetter
-                or UnicodeCategory.TitlecaseLetter
-                or UnicodeCategory.ModifierLetter
-                or UnicodeCategory.OtherLetter
-                or UnicodeCategory.NonSpacingMark
-                or UnicodeCategory.SpacingCombiningMark
-                or UnicodeCategory.DecimalDigitNumber;
+    /// <summary>Checks a prefix of names. Unlike a name, a prefix may be empty or end with a slash.</summary>
+    /// <returns>As <see cref="FindError"/>.</returns>
+    public static string? FindPrefixError(string prefix)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        int bytes = 0;
+        ReadOnlySpan<char> rest = prefix;
+        for (int position = 1; !rest.IsEmpty; position++)
+        {
+            bool isSurrogate = Rune.DecodeFromUtf16(rest, out Rune character, out int length) != OperationStatus.Done;
+            if (isSurrogate || !IsPrintable(character))
+            {
+                return $"must be printable, but has U+{(isSurrogate ? rest[0] : character.Value):X4} at position {position}.";
+            }
+
+            if (character.Value == '*')
+            {
+                return $"must not contain '*', which is reserved for permissions, but has one at position {position}.";
+            }
+
+            bytes += character.Utf8SequenceLength;
+            rest = rest[length..];
+        }
+
+        if (bytes > MaxLength)
+        {
+            return $"must have at most {MaxLength} bytes in UTF-8, but has {bytes}.";
+        }
+
+        return prefix is ['.' or Separator, ..] ? $"must not start with '{prefix[0]}', but is {ValidationErrors.Quote(prefix)}." : null;
+    }
+
+    /// <summary>
+    /// Excludes control characters, line and paragraph separators, the bidirectional overrides and isolates (which can disguise a name in a log),
+    /// and noncharacters. Unassigned code points are allowed, so that the rule does not depend on the runtime's Unicode version.
+    /// </summary>
+    private static bool IsPrintable(Rune character) =>
+        !Rune.IsControl(character)
+        && character.Value is not (>= 0x2028 and <= 0x202E or >= 0x2066 and <= 0x2069 or >= 0xFDD0 and <= 0xFDEF)
+        && (character.Value & 0xFFFE) != 0xFFFE;
 }

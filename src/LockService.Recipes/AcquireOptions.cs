@@ -1,9 +1,10 @@
 using System.Collections.ObjectModel;
 using System.Text;
+using LockService.Recipes.Leases.Reading;
 
 namespace LockService.Recipes;
 
-/// <summary>How a lock is shared.</summary>
+/// <summary>Whether a lock is held exclusively or shared.</summary>
 public enum LockMode
 {
     /// <summary>One holder at a time.</summary>
@@ -13,24 +14,27 @@ public enum LockMode
     Shared,
 }
 
-/// <summary>What an acquisition asks for.</summary>
+/// <summary>The parameters of an acquire request.</summary>
 public sealed record AcquireOptions
 {
     /// <summary>Exclusive or shared. Default exclusive.</summary>
     public LockMode Mode { get; init; }
 
-    /// <summary>The lease. Default 30 s, range 500 ms to 24 h. Short: a pause of the holder loses the lock. Long: a crashed holder blocks it.</summary>
+    /// <summary>
+    /// The lease duration. Default 30 s, range 500 ms to 24 h. With a short TTL a paused holder loses the lock; with a long TTL a crashed
+    /// holder blocks it for longer.
+    /// </summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// How long the lease can be renewed to last, from its grant on. Default: for ever; range 500 ms to 24 h. A longer <see cref="Ttl"/> is
-    /// shortened to it. Instances that never saw the lease may let it last one TTL longer.
+    /// The limit on the lease's total lifetime, counted from the grant and including renewals. Default unlimited, range 500 ms to 24 h. A
+    /// longer <see cref="Ttl"/> is capped to it. An instance that has not tracked the lease before may let it last one TTL longer.
     /// </summary>
     public TimeSpan? MaxHold { get; init; }
 
     /// <summary>
-    /// The lease that the caller has on the lock already, and wants back: renewed for <see cref="Ttl"/>, but never to less than it has. The lock is
-    /// not taken twice; one release ends it. Default: none. All other options but the mode and the key do not count then.
+    /// The id of a lease that the caller already holds on this lock. That lease is renewed for <see cref="Ttl"/> (never shortened) and
+    /// returned; there is no hold count, so one release ends it. Only the mode, the TTL and the idempotency key apply then. Default none.
     /// </summary>
     public string? LeaseId { get; init; }
 
@@ -38,57 +42,66 @@ public sealed record AcquireOptions
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Who is served before others that wait: the highest first. Default 0, range 0 to 9. Whoever has waited longest is next after nine of a higher priority. Requests for
-    /// several locks have none.
+    /// Waiters with a higher priority are served first. Default 0, range 0 to 9. To prevent starvation, the oldest waiter is served after
+    /// it has been overtaken nine times. Multi-lock requests have no priority.
     /// </summary>
     public int Priority { get; init; }
 
     /// <summary>
-    /// How long the lock stays closed if the lease ends otherwise than by its release. Default zero, range 0 to 10 min. For resources that know
-    /// nothing of fencing tokens: what the holder has sent them arrives before the next one begins.
+    /// How long the lock stays unavailable if the lease expires or is revoked. Default zero, range 0 to 10 min. It protects resources that
+    /// cannot check fencing tokens, by giving the old holder's in-flight requests time to finish.
     /// </summary>
     public TimeSpan LockDelay { get; init; }
 
     /// <summary>
-    /// How long after its grant nobody else gets the lock, although its holder has released it. Default zero, range 0 to 31 days. For work that is to be done once, by
-    /// callers that do not come at the same moment. A lease that ends otherwise than by its release opens the lock: the work may not have been done.
+    /// The minimum time between this grant and the next, even if the holder releases earlier. Default zero, range 0 to 31 days. It keeps a
+    /// job from running twice when its runners start at slightly different times. It does not apply if the lease expires or is revoked,
+    /// because the job may not have been done.
     /// </summary>
     public TimeSpan MinHold { get; init; }
 
-    /// <summary>The caller's name, for people to read. 1 to 200 characters.</summary>
+    /// <summary>A display name for the holder, 1 to 200 characters.</summary>
     public required string Owner { get; init; }
 
-    /// <summary>Who the caller has proved to be, which its lease keeps. Default null: nobody has to say who they are.</summary>
+    /// <summary>The caller's authenticated identity, stored with the lease. Null, the default, if authentication is off.</summary>
     public string? Principal { get; init; }
 
-    /// <summary>Anything the owner wants others to see. Default empty, at most 4 KiB of names and values.</summary>
+    /// <summary>Key-value pairs that are shown with the holder. Default empty, at most 4 KiB of names and values.</summary>
     public IReadOnlyDictionary<string, string> Metadata { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>
-    /// Under which key the request may be repeated. Default none. A repetition is told of the same lease, which then lasts as long as if it had been
-    /// granted again; if the caller leaves, a grant is kept for the repetition.
+    /// The idempotency key. Default none. A retry receives the same lease with its TTL restarted. If the caller disconnects, a grant is
+    /// kept for its retry.
     /// </summary>
     public KeyedRequest? Key { get; init; }
 
-    /// <summary>Whether the caller is still there while it waits. Default: it is until it cancels.</summary>
+    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
     public CallerLiveness? Liveness { get; init; }
 
-    /// <summary>Tells by its name whether the caller may hear who waits for a lock, if a refusal could tell. Default all.</summary>
+    /// <summary>
+    /// Returns whether the caller may read a lock, given its name. A deadlock is reported only if the caller may read all locks in it. By
+    /// default all are readable.
+    /// </summary>
     public Func<string, bool> MayRead { get; init; } = _ => true;
 
-    /// <summary>The caller's lease, whose lock is to get another mode; null for a new one.</summary>
-    internal Leases.SeenLease? Converts { get; init; }
+    /// <summary>The lease to convert to another mode; null to acquire a new lease.</summary>
+    internal SeenLease? Converts { get; init; }
 
-    /// <summary>The caller's value as JSON, which all can see once it is a holder.</summary>
+    /// <summary>A JSON value that is published with the holder, such as a leader's address.</summary>
     internal string? Value { get; init; }
 
-    /// <summary>Of a semaphore, how many permits; 0 for all others.</summary>
+    /// <summary>The number of permits to acquire from a semaphore; 0 for other resources.</summary>
     internal int Permits { get; init; }
 
-    /// <summary>Of a semaphore, how many permits there shall be if nobody has said it yet; null if the caller does not say it.</summary>
+    /// <summary>
+    /// The total number of permits with which to create the semaphore if it does not exist; null to require an existing one.
+    /// </summary>
     internal int? Limit { get; init; }
 
-    /// <summary>Whether a caller that cancels was answered without the lease, so that it does not ask again under its key; null if it never is.</summary>
+    /// <summary>
+    /// Called when the request is cancelled. Returns true if the client received a response without the lease and so will not retry with
+    /// the same idempotency key. Null means that it may always retry.
+    /// </summary>
     internal Func<bool>? IsAnswered { get; init; }
 
     internal static void ThrowIfInvalidTtl(TimeSpan ttl)
@@ -117,58 +130,58 @@ public sealed record AcquireOptions
     }
 }
 
-/// <summary>
-/// The answer to an acquisition: <see cref="Granted"/>, <see cref="Held"/>, <see cref="Ended"/> or <see cref="OtherMode"/>; to a conversion also
-/// <see cref="ConversionConflict"/>.
-/// </summary>
+/// <summary>The result of an acquire or a conversion. The nested records are the possible cases.</summary>
 public abstract record AcquireResult
 {
     private AcquireResult() { }
 
-    /// <summary>The caller holds the lock, or all of several.</summary>
+    /// <summary>The caller holds the lock, or all locks of a multi-lock.</summary>
     /// <param name="Grant">The lease.</param>
     public sealed record Granted(LockGrant Grant) : AcquireResult;
 
-    /// <summary>The locks were not all free, and did not become free in time. The caller holds none, and has left the queues.</summary>
-    /// <param name="States">Those that were not free, one at least: their holders, and how many callers wait.</param>
+    /// <summary>At least one lock did not become free in time. The caller holds none of them and has left their queues.</summary>
+    /// <param name="States">The state of each lock that was unavailable; never empty.</param>
     /// <param name="RetryAfter">
-    /// When trying again may make sense: for each lock the shortest time left of any holder, 5 s at most, or until a closed lock opens, and of those the longest.
+    /// When to retry. For each lock this is the shortest remaining TTL of its holders (at most 5 s), or the rest of its lock delay or
+    /// minimum hold time. The result is the maximum over all locks.
     /// </param>
     public sealed record Held(IReadOnlyList<LockState> States, TimeSpan RetryAfter) : AcquireResult
     {
         /// <summary>
-        /// Owners who waited for each other, the caller first and last; null if they were in no deadlock, did not wait, or may not read all of its locks. One that
-        /// arose a moment ago may not be seen.
+        /// The cycle of owners that wait for each other, starting and ending with the caller. Null if there is no deadlock, the caller did
+        /// not wait, or it may not read all locks in the cycle. A very recent deadlock may be missed.
         /// </summary>
         public IReadOnlyList<string>? Deadlock { get; init; }
     }
 
-    /// <summary>The lease was granted to an earlier request under the same key, or named by the caller as its own, and has ended.</summary>
+    /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
     public sealed record Ended : AcquireResult;
 
-    /// <summary>A semaphore does not serve the request, whoever holds it. Nothing was done.</summary>
-    /// <param name="Limit">How many permits there are; null if there is no semaphore.</param>
-    /// <param name="HasWaited">Whether there was one for the request when it came.</param>
-    internal sealed record Misfit(int? Limit, bool HasWaited) : AcquireResult;
+    /// <summary>The semaphore does not exist, or its limit does not fit the request. Nothing was changed.</summary>
+    /// <param name="Limit">The semaphore's total number of permits; null if it does not exist.</param>
+    /// <param name="HasWaited">Whether the request fitted when it arrived, and the semaphore changed while it waited.</param>
+    internal sealed record LimitConflict(int? Limit, bool HasWaited) : AcquireResult;
 
-    /// <summary>Another holder waits for the caller to go, to have the lock alone. The caller keeps its shared lease.</summary>
+    /// <summary>
+    /// Another shared holder is already waiting to upgrade, so waiting too would deadlock. The caller keeps its shared lease.
+    /// </summary>
     public sealed record ConversionConflict : AcquireResult;
 
-    /// <summary>The lease that the caller named has another mode than the request. Nothing was done.</summary>
-    /// <param name="Mode">The lease's.</param>
+    /// <summary>The lease that the request names has a different mode than the request. Nothing was changed.</summary>
+    /// <param name="Mode">The mode of the existing lease.</param>
     public sealed record OtherMode(LockMode Mode) : AcquireResult;
 }
 
 /// <summary>A lease on a lock, or on several.</summary>
-/// <param name="Name">The lock; of several the first one by name.</param>
+/// <param name="Name">The name of the lock; for a multi-lock, the first in name order.</param>
 /// <param name="LeaseId">The secret that renews and releases it.</param>
-/// <param name="FencingToken">Rises with every exclusive grant of the lock, or of any of several.</param>
-/// <param name="Mode">Exclusive or shared, as far as this lock goes.</param>
-/// <param name="Owner">As given.</param>
+/// <param name="FencingToken">Higher than the token of every earlier exclusive grant of these locks.</param>
+/// <param name="Mode">The mode in which the named lock is held.</param>
+/// <param name="Owner">The owner from the request.</param>
 /// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
 /// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for a renewal.</param>
-/// <param name="AcquiredAt">Wall clock of the instance that granted it, for people to read.</param>
-/// <param name="ExpiresAt">Wall clock of this instance, for people to read.</param>
+/// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
+/// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
 public sealed record LockGrant(
     string Name,
     string LeaseId,
@@ -181,12 +194,12 @@ public sealed record LockGrant(
     DateTimeOffset ExpiresAt
 )
 {
-    /// <summary>The locks of a lease that was granted on several, in the order of their names; null for any other.</summary>
+    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
     public IReadOnlyList<LockMember>? Locks { get; init; }
 
-    /// <summary>Of a semaphore, how many permits it is for; 0 for all others.</summary>
+    /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
     internal int Permits { get; init; }
 
-    /// <summary>Of a pool, which members it is for; null for all others.</summary>
+    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
     internal IReadOnlyList<string>? PoolMembers { get; init; }
 }

@@ -1,17 +1,19 @@
 namespace LockService.Recipes;
 
-/// <summary>Whether the machine of a caller that waits still gives signs of life. Whoever has its connection keeps this up to date.</summary>
+/// <summary>
+/// Whether the host of a waiting client still responds. The HTTP layer, which owns the connection, keeps this up to date.
+/// </summary>
 public sealed class CallerLiveness
 {
     private volatile bool _isSuspected;
 
-    /// <summary>Raised when it has become another.</summary>
+    /// <summary>Raised when <see cref="IsSuspected"/> changes.</summary>
     internal event Action? Changed;
 
     /// <summary>
-    /// Whether the machine was silent for a moment, although it was asked: it may have gone without a word. Until it is heard from again the caller keeps
-    /// its place, but is granted nothing. What was granted to nobody could not be taken back: if no acknowledgement of an answer comes, the answer may
-    /// still have arrived.
+    /// Whether the host has recently failed to acknowledge a probe. A suspected waiter keeps its queue position but is skipped for grants.
+    /// A grant to a vanished client could not be undone safely, because an unacknowledged response may still have arrived, so it would
+    /// block the lock for a whole TTL.
     /// </summary>
     public bool IsSuspected
     {

@@ -1,172 +1,168 @@
-using LockService.Recipes.Engine;
-using LockService.Recipes.Leases;
-using LockService.Recipes.Queueing;
-using LockService.Recipes.Store;
+using System.Diagnostics.Metrics;
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Fences;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Schedules;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Store.Background;
 using LockService.Recipes.Store.Commit;
-using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Sessions;
+using LockService.Recipes.Store.Sweeping;
+using LockService.Recipes.Transactions;
 using LockService.ZooKeeper;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes;
 
-/// <summary>One instance of the coordination service, put together: its ZooKeeper sessions and the recipes on them.</summary>
+/// <summary>One instance of the service: its ZooKeeper session, its background tasks and the recipes.</summary>
+/// <remarks>
+/// The components are listed in <see cref="RecipeRegistration"/> and live in a container of their own, not in the host's. That lets the
+/// host close the session at a defined step of its shutdown, and lets tests run several instances with the production wiring in one
+/// process. A host makes the recipes injectable with <see cref="RecipeRegistration.AddRecipes"/>.
+/// </remarks>
 public sealed class Coordination : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _draining = new();
+    private readonly ServiceProvider _container;
+    private readonly CoordinationOptions _options;
+    private readonly InstanceLifetime _lifetime;
+    private readonly SessionKeeper _sessions;
+    private readonly StoreLimits _limits;
 
-    /// <summary>What has to be disposed of, the last one first: each builds on those before it.</summary>
-    private readonly Stack<IAsyncDisposable> _parts = new();
+    /// <summary>
+    /// Also holds the recipes after the container is disposed, so that a late call fails like any call during a shutdown.
+    /// </summary>
+    private readonly Dictionary<Type, object> _recipes;
 
-    private readonly SettledRecords _settled;
     private int _disposed;
 
-    /// <summary>Starts to connect in the background; returns at once, whether or not ZooKeeper can be reached.</summary>
+    /// <summary>Starts connecting in the background. Returns at once, whether or not ZooKeeper is reachable.</summary>
     /// <param name="options">The settings.</param>
-    /// <param name="clock">Source of all time.</param>
-    /// <param name="logs">Receives what happens; never lease ids, bodies or passwords.</param>
+    /// <param name="clock">The source of all time.</param>
+    /// <param name="logs">The logger factory. Lease ids, bodies and passwords are never logged.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public Coordination(CoordinationOptions options, TimeProvider clock, ILoggerFactory logs)
-        : this(options, clock, logs, keepsHouse: true) { }
+        : this(options, clock, logs, runsBackgroundTasks: true) { }
 
-    /// <param name="options">The settings.</param>
-    /// <param name="clock">Source of all time.</param>
-    /// <param name="logs">Receives what happens.</param>
-    /// <param name="keepsHouse">Whether it also does its part for the service as a whole. Without, it only serves callers.</param>
-    internal Coordination(CoordinationOptions options, TimeProvider clock, ILoggerFactory logs, bool keepsHouse)
+    /// <summary>Lets tests create an instance that only serves requests, without its <see cref="BackgroundTasks"/>.</summary>
+    internal Coordination(CoordinationOptions options, TimeProvider clock, ILoggerFactory logs, bool runsBackgroundTasks)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
         ArgumentNullException.ThrowIfNull(logs);
         options.ThrowIfInvalid();
-        string id = Chance.Hex(16);
-        SessionKeeper sessions = Own(new SessionKeeper(options, clock, logs));
-        var store = new StoreCalls(sessions, options, clock);
-        GroupCommitters lanes = Own(new GroupCommitters(sessions, options, id, clock, logs));
-        var reads = new SharedReads(StoreLimits.BodiesAtOnce(options));
-        var shares = new StoreShares(lanes, store, options, clock);
-        SharedClock time = Own(new SharedClock(sessions, options, clock, logs.CreateLogger<SharedClock>()));
-        Services = new RecipeServices
+        _options = options;
+        _container = RecipeRegistration.BuildContainer(options, clock, logs);
+        _lifetime = _container.GetRequiredService<InstanceLifetime>();
+        _sessions = _container.GetRequiredService<SessionKeeper>();
+        _limits = _container.GetRequiredService<StoreQuotas>().Limits;
+
+        // The container disposes in reverse order of construction. Pending cleanups still need the pipelines and the clock, although
+        // they do not receive them through a constructor.
+        _container.GetRequiredService<CommitPipelines>();
+        _container.GetRequiredService<SharedClock>();
+        _container.GetRequiredService<BackgroundCleanups>();
+
+        // Resolve the lazy dependency now. A late cleanup could otherwise need it after the container is disposed.
+        _ = _container.GetRequiredService<Lazy<IExpiryHandler>>().Value;
+        _container.GetRequiredService<LeaseSweeps>().AddTo(_container.GetRequiredService<Sweeps>());
+
+        // Recipes add their sweeps when they are constructed, so they must all exist before the background tasks start.
+        _recipes = RecipeRegistration.Recipes.ToDictionary(recipe => recipe, _container.GetRequiredService);
+        _container.GetRequiredService<QueueWiring>().Connect();
+        _container.GetRequiredService<InstanceMetrics>().AddTo(_container.GetRequiredService<Meter>());
+        if (runsBackgroundTasks)
         {
-            Options = options,
-            Clock = clock,
-            Logs = logs,
-            InstanceId = id,
-            Draining = _draining.Token,
-            Sessions = sessions,
-            Store = store,
-            Reads = reads,
-            Lanes = lanes,
-            Shares = shares,
-            Others = new OtherLanes(store, options, id),
-            Calls = Own(new GuaranteedCalls(clock)),
-            Keyed = new IdempotentRequests(store, shares, options, clock),
-            Leases = Own(new LeaseObserver(sessions, store, time, options, clock, logs.CreateLogger<LeaseObserver>())),
-            Presence = new Presence(store, reads, options, clock),
-            Sweeps = new Sweeps(logs.CreateLogger<Sweeps>()),
-            Time = time,
-        };
-        Held = Own(new LeaseServices(Services));
-        Services.Sweeps.Add("the shares", shares.SweepAsync);
-        Queueing = Own(new QueueServices(Services));
-        Locks = new Locks(Held, Own(new OpenFeeds<LockEvent>(Services)));
-        MultiLocks = new MultiLocks(Held);
-        Leases = new ManyLeases(Held, Own(new OpenFeeds<BrokenLease>(Services)));
-        Elections = new Elections(Held, Own(new OpenFeeds<ElectionEvent>(Services)));
-        Semaphores = new Semaphores(Held, Own(new OpenFeeds<SemaphoreEvent>(Services)));
-        Groups = new Groups(Held, Own(new OpenFeeds<GroupEvent>(Services)), Own(new OpenFeeds<GroupEvent>(Services)));
-        Barriers = new Barriers(Services, Own(new OpenFeeds<BarrierEvent>(Services)));
-        Once = new Once(Held, Own(new OpenFeeds<DocumentEvent>(Services)));
-        Counters = new Counters(Services, Own(new OpenFeeds<DocumentEvent>(Services)));
-        Configuration = new Configuration(Held, Own(new OpenFeeds<DocumentEvent>(Services)), Own(new OpenFeeds<ConfigEvent>(Services)));
-        RateLimits = new RateLimits(Services, Own(new OpenFeeds<DocumentEvent>(Services)));
-        Fences = new Fences(Services);
-        Queues = new Queues(Queueing);
-        Schedules = new Schedules(Services, Queues);
-        Transactions = new Transactions(Held, Counters, Fences, Configuration, Queues);
-        Hot = new HotResources(Held);
-        _settled = new SettledRecords(Services);
-        new InstanceMetrics(this).AddTo(lanes.Metrics.Meter);
-        if (keepsHouse)
-        {
-            Own(new Housekeeping(this));
+            _container.GetRequiredService<LeaseRefresh>();
+            _container.GetRequiredService<BackgroundTasks>();
         }
     }
 
-    internal RecipeServices Services { get; }
-
-    internal LeaseServices Held { get; }
-
-    internal QueueServices Queueing { get; }
-
     /// <summary>This instance's id: random, unique among instances, new with every start.</summary>
-    public string InstanceId => Services.InstanceId;
+    public string InstanceId => _lifetime.Id;
+
+    /// <inheritdoc cref="CoordinationOptions.IdempotencyRetention"/>
+    public TimeSpan IdempotencyRetention => _options.IdempotencyRetention;
 
     /// <summary>Leased locks.</summary>
-    public Locks Locks { get; }
+    public LockRecipe Locks => Get<LockRecipe>();
 
     /// <summary>Leases on several locks at once.</summary>
-    public MultiLocks MultiLocks { get; }
+    public MultiLockRecipe MultiLocks => Get<MultiLockRecipe>();
 
-    /// <summary>Leases of all kinds, many at once.</summary>
-    public ManyLeases Leases { get; }
+    /// <summary>Batch operations on leases of any kind.</summary>
+    public ManyLeases Leases => Get<ManyLeases>();
 
     /// <summary>Elections.</summary>
-    public Elections Elections { get; }
+    public ElectionRecipe Elections => Get<ElectionRecipe>();
 
     /// <summary>Semaphores and pools.</summary>
-    public Semaphores Semaphores { get; }
+    public SemaphoreRecipe Semaphores => Get<SemaphoreRecipe>();
 
     /// <summary>Groups.</summary>
-    public Groups Groups { get; }
+    public GroupRecipe Groups => Get<GroupRecipe>();
 
     /// <summary>Counters.</summary>
-    public Counters Counters { get; }
+    public CounterRecipe Counters => Get<CounterRecipe>();
 
     /// <summary>Barriers.</summary>
-    public Barriers Barriers { get; }
+    public BarrierRecipe Barriers => Get<BarrierRecipe>();
 
-    /// <summary>Values that one computes for all.</summary>
-    public Once Once { get; }
+    /// <summary>Values that are computed once and then shared.</summary>
+    public OnceRecipe Once => Get<OnceRecipe>();
 
     /// <summary>Versioned configuration.</summary>
-    public Configuration Configuration { get; }
+    public ConfigurationRecipe Configuration => Get<ConfigurationRecipe>();
 
     /// <summary>Rate limits.</summary>
-    public RateLimits RateLimits { get; }
+    public RateLimitRecipe RateLimits => Get<RateLimitRecipe>();
 
-    /// <summary>Fences for resources that cannot remember a token.</summary>
-    public Fences Fences { get; }
+    /// <summary>Fencing token checks for resources that cannot store a token themselves.</summary>
+    public FenceRecipe Fences => Get<FenceRecipe>();
 
     /// <summary>Queues.</summary>
-    public Queues Queues { get; }
+    public QueueRecipe Queues => Get<QueueRecipe>();
 
     /// <summary>Schedules, which put messages into queues.</summary>
-    public Schedules Schedules { get; }
+    public ScheduleRecipe Schedules => Get<ScheduleRecipe>();
 
-    /// <summary>Changes of several resources at once.</summary>
-    public Transactions Transactions { get; }
+    /// <summary>Atomic changes to several resources.</summary>
+    public TransactionRecipe Transactions => Get<TransactionRecipe>();
 
-    /// <summary>What callers wanted most lately.</summary>
-    public HotResources Hot { get; }
+    /// <summary>The most contended resources of the last minutes.</summary>
+    public HotResources Hot => Get<HotResources>();
 
     /// <summary>
-    /// Completes as soon as there was a connection to ZooKeeper, with the reason why this version cannot work with what is in the store, or null if it can. Until
-    /// then nothing is served, and if it cannot, nothing ever is.
+    /// Completes after the first connection to ZooKeeper: with null if this version supports the stored layout, and otherwise with the
+    /// error. No request is served before then, or ever after an error.
     /// </summary>
-    public Task<StoreLayoutException?> Layout => Services.Sessions.Layout;
+    public Task<StoreLayoutException?> Layout => _sessions.Layout;
+
+    /// <summary>Whether the disk of the embedded store is full, so that new data is rejected. Always false with ZooKeeper.</summary>
+    public bool IsDiskFull => _options.DiskHeadroom?.Invoke() is not null;
 
     /// <summary>The state of the connection to ZooKeeper.</summary>
     public StoreStatus Status
     {
         get
         {
-            RecipeServices services = Services;
-            ZooKeeperClient client = services.Sessions.Current;
+            ZooKeeperClient client = _sessions.Current;
             SessionStatus status = client.Status;
-            bool draining = services.Draining.IsCancellationRequested;
-            bool isInside = services.Options.InProcess is not null;
+            bool draining = _lifetime.Draining.IsCancellationRequested;
+            bool isEmbedded = _options.InProcess is not null;
             return new StoreStatus(
-                status.State == SessionState.Connected && services.Sessions.IsUsable && !draining,
+                status.State == SessionState.Connected && _sessions.IsUsable && !draining,
                 draining,
                 status.State switch
                 {
@@ -177,37 +173,28 @@ public sealed class Coordination : IAsyncDisposable
                 client.SessionId == 0 ? null : client.SessionId.ToString("x", System.Globalization.CultureInfo.InvariantCulture),
                 client.SessionId == 0 ? null : client.SessionTimeout,
                 status.Server is null ? null
-                    : isInside ? "inside"
+                    : isEmbedded ? "embedded"
                     : status.Server.ToString(),
-                isInside ? [] : [.. services.Options.ZooKeeper.Servers.Select(server => server.ToString())]
+                isEmbedded ? [] : [.. _options.ZooKeeper.Servers.Select(server => server.ToString())]
             );
         }
     }
 
-    /// <summary>Forgets requests under keys, so that they take no room any more. One that is repeated all the same has its effect once more.</summary>
-    /// <param name="principal">Who sent them; null if nobody says who they are.</param>
-    /// <param name="records">Their <see cref="KeyedRequest.Record"/>s. Those that are forgotten already do not matter.</param>
-    /// <param name="cancellation">Leaves the rest for later: they are forgotten after <see cref="CoordinationOptions.IdempotencyRetention"/> in any case.</param>
-    /// <returns>The places in the list of those that are not the principal's. If there is any, nothing is forgotten.</returns>
-    /// <exception cref="StoreUnavailableException">No answer from ZooKeeper within the deadline.</exception>
-    public Task<IReadOnlyList<int>> ForgetAsync(string? principal, IReadOnlyList<string> records, CancellationToken cancellation) =>
-        _settled.RemoveAsync(principal, records, cancellation);
-
-    /// <summary>Takes from other settings how much may be stored, how fast, and how much of it by one caller. What is there stays.</summary>
+    /// <summary>Applies the memory size, data rate and share of reloaded settings. A lower limit deletes nothing.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public void ChangeQuotas(CoordinationOptions quotas)
     {
         ArgumentNullException.ThrowIfNull(quotas);
         quotas.ThrowIfInvalid();
-        Services.Lanes.Budget.Limits.Change(quotas);
+        _limits.Update(quotas);
     }
 
     /// <summary>
-    /// Takes no new work from now on and answers all callers that wait with <see cref="DrainingException"/>. Calls under way finish.
+    /// Starts a graceful shutdown. New and waiting requests fail with <see cref="DrainingException"/>; writes in flight complete.
     /// </summary>
-    public void Drain() => _draining.Cancel();
+    public void Drain() => _lifetime.Drain();
 
-    /// <summary>Drains, lets deletions that are under way finish, for 3 s at most, and closes the sessions.</summary>
+    /// <summary>Drains, waits up to 3 s for pending cleanups, and closes the sessions.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -216,30 +203,23 @@ public sealed class Coordination : IAsyncDisposable
         }
 
         Drain();
-        while (_parts.TryPop(out IAsyncDisposable? last))
-        {
-            await last.DisposeAsync().ConfigureAwait(false);
-        }
-
-        _draining.Dispose();
+        await _container.DisposeAsync();
     }
 
-    private T Own<T>(T part)
-        where T : IAsyncDisposable
-    {
-        _parts.Push(part);
-        return part;
-    }
+    /// <summary>Returns a recipe or, for tests, any other component.</summary>
+    internal T Get<T>() => (T)Get(typeof(T));
+
+    internal object Get(Type component) => _recipes.GetValueOrDefault(component) ?? _container.GetRequiredService(component);
 }
 
 /// <summary>The state of an instance's connection to ZooKeeper.</summary>
-/// <param name="Connected">Whether a server that accepts writes is connected and the instance does not drain.</param>
+/// <param name="Connected">Whether the instance is connected to a server that accepts writes, and is not draining.</param>
 /// <param name="Draining">Whether the instance is shutting down.</param>
 /// <param name="SessionState"><c>connecting</c>, <c>connected</c> or <c>ended</c>.</param>
 /// <param name="SessionId">The session's id in hexadecimal; null before the first connection.</param>
 /// <param name="SessionTimeout">The timeout the servers granted; null before the first connection.</param>
-/// <param name="Server">The address of the server in use; null while there is none; <c>inside</c> for one in this process.</param>
-/// <param name="Ensemble">The configured servers; empty for one in this process.</param>
+/// <param name="Server">The address of the connected server, or <c>embedded</c> for the embedded store; null while disconnected.</param>
+/// <param name="Ensemble">The configured servers; empty for the embedded store.</param>
 public sealed record StoreStatus(
     bool Connected,
     bool Draining,

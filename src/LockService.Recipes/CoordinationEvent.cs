@@ -1,11 +1,11 @@
 namespace LockService.Recipes;
 
-/// <summary>Something that happened, as a <see cref="Subscription{TEvent}"/> tells it.</summary>
+/// <summary>The base class of the events that a <see cref="Subscription{TEvent}"/> delivers.</summary>
 public abstract record CoordinationEvent
 {
-    /// <summary>The place in the stream, for a client that wants to go on from there later.</summary>
+    /// <summary>The event's position in the stream, which a client can pass to resume after it.</summary>
     public string Id { get; internal set; } = "";
 
-    /// <summary>Whether what happened until now may have been missed, so that the event has the state as it is.</summary>
+    /// <summary>Whether the event is a snapshot of the current state that replaces events that may have been missed.</summary>
     public abstract bool IsResync { get; }
 }

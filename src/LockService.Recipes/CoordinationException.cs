@@ -1,79 +1,118 @@
+using LockService.Recipes.Groups;
+
 namespace LockService.Recipes;
 
-/// <summary>A call that could not be carried out for reasons that lie in the service, not in what was asked.</summary>
+/// <summary>The base class of the failures that the API reports to clients as problem responses.</summary>
 public abstract class CoordinationException : Exception
 {
     private protected CoordinationException(string message, Exception? inner = null)
         : base(message, inner) { }
 }
 
-/// <summary>ZooKeeper could not be asked in time. Nothing was done.</summary>
+/// <summary>ZooKeeper did not respond in time. The request was not applied.</summary>
 public sealed class StoreUnavailableException(string message, Exception? inner = null) : CoordinationException(message, inner)
 {
-    /// <summary>Whether ZooKeeper answered, but others kept changing the same until the time was over.</summary>
+    /// <summary>Whether ZooKeeper was reachable, but the deadline passed while the request waited for other writers.</summary>
     internal bool IsOvertaken { get; private init; }
 
     internal static StoreUnavailableException Overtaken(Exception? inner = null) =>
-        new("Others kept changing the same until the time was over.", inner) { IsOvertaken = true };
+        new("The request timed out because concurrent writers kept modifying the resource.", inner) { IsOvertaken = true };
 }
 
-/// <summary>What is under the root was written by a version that works otherwise, or by another program. Nothing was done, and nothing ever will be.</summary>
+/// <summary>
+/// The root znode was written by an incompatible version or by another application. This instance cannot serve any request.
+/// </summary>
 public sealed class StoreLayoutException(string root, string found, string needed)
     : CoordinationException($"The store has {found} under {root}, and this version needs {needed}: use another root, or an empty store.");
 
-/// <summary>The answer of ZooKeeper was lost, and could not be found out in time: what was asked may have happened or not.</summary>
+/// <summary>
+/// ZooKeeper's reply was lost and could not be recovered before the deadline. The request may or may not have been applied.
+/// </summary>
 public sealed class EffectUnknownException(string message, Exception? inner = null) : CoordinationException(message, inner);
 
-/// <summary>This instance is shutting down and takes no new work. Nothing was done; another instance will do it.</summary>
+/// <summary>This instance is shutting down. The request was not applied and can be sent to another instance.</summary>
 public sealed class DrainingException() : CoordinationException("This instance is shutting down.");
 
-/// <summary>This instance serves as many waiters as it may. Nothing was done.</summary>
-public sealed class TooManyWaitersException(int limit)
-    : CoordinationException($"This instance already serves {limit} waiters, which is its limit.");
-
-/// <summary>ZooKeeper has no room for anything new, of all instances together. Nothing was done. What exists can be used and ended all the same.</summary>
-public sealed class QuotaExceededException : CoordinationException
+/// <summary>This instance, or the queue of one resource, has reached its limit of waiters. The request was not applied.</summary>
+public sealed class TooManyWaitersException : CoordinationException
 {
-    internal QuotaExceededException(string what, long used, long limit, TimeSpan retryAfter)
-        : base($"There is no room for more {what}.") => (What, Used, Limit, RetryAfter) = (what, used, limit, retryAfter);
+    /// <summary>Reports that this instance is full.</summary>
+    public TooManyWaitersException(int limit)
+        : base($"This instance already serves {limit} waiters, which is its limit.") { }
 
-    /// <summary>What there is too much of, in a few words.</summary>
-    public string What { get; }
-
-    /// <summary>How much there is, without what was refused.</summary>
-    public long Used { get; }
-
-    /// <summary>How much there may be.</summary>
-    public long Limit { get; }
-
-    /// <summary>When trying again may make sense.</summary>
-    public TimeSpan RetryAfter { get; }
+    internal TooManyWaitersException(string kind, string name, int maxWaiters, int maxBytes)
+        : base($"The queue of the {kind} '{name}' is full: the limit is {maxWaiters} waiters or {maxBytes / 1024} KiB. Retry later.") { }
 }
 
-/// <summary>The queue has as many messages as its settings allow. Nothing was done.</summary>
+/// <summary>
+/// The request exceeds a limit on what is stored and was not applied. Existing leases and data can still be used and deleted.
+/// </summary>
+public sealed class QuotaExceededException : CoordinationException
+{
+    internal QuotaExceededException(string what, long used, long limit, TimeSpan retryAfter, string? setting = null)
+        : base($"The limit on {what} is reached.") => (What, Used, Limit, RetryAfter, Setting) = (what, used, limit, retryAfter, setting);
+
+    /// <summary>The limited resource as a plural noun phrase, such as <c>stored bytes</c>.</summary>
+    public string What { get; }
+
+    /// <summary>The usage without the rejected request.</summary>
+    public long Used { get; }
+
+    /// <summary>The limit, in the same unit as <see cref="Used"/>.</summary>
+    public long Limit { get; }
+
+    /// <summary>The time after which a retry may succeed.</summary>
+    public TimeSpan RetryAfter { get; }
+
+    /// <summary>The configuration key that raises the limit, or null if the limit is fixed.</summary>
+    public string? Setting { get; }
+
+    /// <summary>A sentence that says how the client can avoid the limit, or null.</summary>
+    public string? Advice { get; internal init; }
+
+    /// <summary>The <see cref="StoreAccount.CurrentId"/> whose operations were rejected, out of all accounts in a batched write.</summary>
+    internal string? Account { get; init; }
+
+    /// <summary>Whether the disk of the embedded store is full. <see cref="Used"/> and <see cref="Limit"/> are then 0.</summary>
+    public bool IsDiskFull { get; private init; }
+
+    internal static QuotaExceededException DiskFull(TimeSpan retryAfter, string? account) =>
+        new("disk space", 0, 0, retryAfter) { IsDiskFull = true, Account = account };
+}
+
+/// <summary>The queue has reached its maximum length. Nothing was enqueued.</summary>
 public sealed class QueueFullException(string name, int maxLength)
-    : CoordinationException($"The queue '{name}' is full: it may have {maxLength} messages.");
+    : CoordinationException($"The queue '{name}' has reached its limit of {maxLength} messages.");
 
-/// <summary>The group has as many members as it may. Nothing was done.</summary>
+/// <summary>The group has reached its maximum number of members. The request was not applied.</summary>
 public sealed class GroupFullException(string name)
-    : CoordinationException($"The group '{name}' is full: it may have {Groups.MaxMembers} members.");
+    : CoordinationException($"The group '{name}' has reached its limit of {GroupRecipe.MaxMembers} members.");
 
-/// <summary>Another principal is there under this name. Nothing was done.</summary>
+/// <summary>The member or participant name is in use by another principal. The request was not applied.</summary>
 public sealed class NameTakenException(string name, string resource)
-    : CoordinationException($"Another principal is '{name}' in '{resource}'. Take a name of your own.");
+    : CoordinationException($"The name '{name}' in '{resource}' is in use by another principal. Choose a different name.");
 
-/// <summary>The lease to which something was to be bound has ended, or never was. Nothing was done.</summary>
-public sealed class LeaseEndedException() : CoordinationException("This lease has ended, was released, or never was.");
+/// <summary>The lease to which a key was to be bound has ended or never existed. The request was not applied.</summary>
+public sealed class LeaseEndedException() : CoordinationException("The lease has expired, was released, or never existed.");
 
-/// <summary>As many configuration keys go with the lease as may. Nothing was done.</summary>
+/// <summary>The lease already has the maximum number of bound configuration keys. The request was not applied.</summary>
 public sealed class TooManyBoundKeysException(int limit)
-    : CoordinationException($"The lease already has {limit} keys that go with it, which is the most.");
+    : CoordinationException($"The lease already has {limit} bound keys, which is the maximum.");
 
-/// <summary>The node at the name's place is not of the expected kind. Nothing was done.</summary>
-public sealed class WrongKindException(string message) : CoordinationException(message);
+/// <summary>The resource's znode does not contain data that this version can read. Nothing was changed.</summary>
+public sealed class WrongKindException(string message) : CoordinationException(message)
+{
+    /// <summary>The damaged znode of a resource that consists of several; null if it is not known.</summary>
+    internal string? Znode { get; init; }
 
-/// <summary>The key was used for another request, which was carried out. Nothing was done for this one.</summary>
-public sealed class IdempotencyMismatchException() : CoordinationException("This key was used for another request.");
+    internal static string UnreadableData(string directory) =>
+        $"The stored data is not valid for '{directory}'. Another program or a newer version wrote it. DELETE the resource to discard it.";
+}
 
-/// <summary>The same request under the same key is being served. Nothing was done for this one.</summary>
-public sealed class IdempotencyInProgressException() : CoordinationException("The first request with this key is still being served.");
+/// <summary>The idempotency key was already used for a different request. This request was not applied.</summary>
+public sealed class IdempotencyMismatchException()
+    : CoordinationException("This idempotency key was already used for a different request.");
+
+/// <summary>An earlier request with the same idempotency key is still in flight. This request was not applied.</summary>
+public sealed class IdempotencyInProgressException()
+    : CoordinationException("The first request with this idempotency key is still in progress.");

@@ -1,28 +1,40 @@
 using LockService.Recipes.Leases;
-using LockService.Recipes.Store;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Telemetry;
 
 namespace LockService.Recipes;
 
 /// <summary>
-/// Which locks, elections, semaphores and computed values the callers of this instance wanted most in the last minutes. However many there are, a few
-/// hundred are remembered: the first ones of each measure are exact unless very many are almost equal.
+/// Ranks locks, elections, semaphores and once values by how much this instance's clients used them in the last minutes. Only a few hundred
+/// resources are tracked, so the top ranks are exact unless very many resources have almost equal usage.
 /// </summary>
 public sealed class HotResources
 {
-    /// <summary>How long what callers did counts. It is forgotten in steps of a minute.</summary>
+    /// <summary>The period that the ranking covers. It advances in steps of one minute.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(HotMinutes.Count);
 
-    private readonly LeaseServices _services;
+    private readonly LeaseObserver _observer;
+    private readonly LeaseMetrics _metrics;
+    private readonly InstanceLifetime _lifetime;
+    private readonly CoordinationOptions _options;
 
-    internal HotResources(LeaseServices services) => _services = services;
+    internal HotResources(LeaseObserver observer, LeaseMetrics metrics, InstanceLifetime lifetime, CoordinationOptions options)
+    {
+        _observer = observer;
+        _metrics = metrics;
+        _lifetime = lifetime;
+        _options = options;
+    }
 
-    /// <summary>Finds the first ones, those that had most first.</summary>
-    /// <param name="by">Most of what.</param>
-    /// <param name="limit">How many at most.</param>
-    /// <param name="isWanted">Whether one is to be among them, by its kind and its name. A kind is called as in <see cref="HotResource.Kind"/>.</param>
+    /// <summary>Returns the top resources in descending order.</summary>
+    /// <param name="by">The measure to rank by.</param>
+    /// <param name="limit">The maximum number of results.</param>
+    /// <param name="isWanted">Filters resources by their <see cref="HotResource.Kind"/> and name.</param>
     public IReadOnlyList<HotResource> Find(HotMeasure by, int limit, Func<string, string, bool> isWanted)
     {
-        Dictionary<string, HotUsage> sums = _services.Metrics.Hot.Sum();
+        Dictionary<string, HotUsage> sums = _metrics.Hot.Sum();
         AddPresent(sums);
         return
         [
@@ -37,13 +49,11 @@ public sealed class HotResources
     /// <summary>Adds the leases that this instance has granted and that are still held.</summary>
     private void AddPresent(Dictionary<string, HotUsage> sums)
     {
-        foreach ((string path, object? content, TimeSpan age) in _services.Leases.Present())
+        foreach ((string path, object? content, TimeSpan age) in _observer.Present())
         {
-            if (content is HeldLease held && held.Record.Instance == _services.InstanceId)
+            if (content is HeldLease held && held.Record.Instance == _lifetime.Id)
             {
-                foreach (
-                    string directory in held.Record.NodesOf(path).Select(LeaseResource.PathOf).Distinct().Where(_services.Metrics.IsRanked)
-                )
+                foreach (string directory in held.Record.NodesOf(path).Select(LeaseResource.PathOf).Distinct().Where(_metrics.IsRanked))
                 {
                     sums[directory] = sums.GetValueOrDefault(directory) + new HotUsage { Held = LeaseMetrics.WithinWindow(age) };
                 }
@@ -53,28 +63,28 @@ public sealed class HotResources
 
     private HotResource ToResource(string path, HotUsage usage)
     {
-        string[] parts = path[(_services.Options.Root.Length + 1)..].Split('/');
+        string[] parts = path[(_options.Root.Length + 1)..].Split('/');
         return new HotResource(parts[0], ResourceName.OfNode(parts[1]))
         {
             Grants = usage.Grants,
-            Refusals = usage.Refusals,
+            Rejections = usage.Rejections,
             Waits = usage.Waits,
             Waited = usage.Waited,
             Held = usage.Held,
         };
     }
 
-    /// <summary>Those that refused callers, and let none wait, come behind all others.</summary>
+    /// <summary>The sort key. Rejections add less than one tick, so they only break ties between equal wait times.</summary>
     private static double Amount(HotResource one, HotMeasure by) =>
         by switch
         {
-            HotMeasure.Waits => one.Waited.Ticks + (one.Refusals / (one.Refusals + 1.0)),
+            HotMeasure.Waits => one.Waited.Ticks + (one.Rejections / (one.Rejections + 1.0)),
             HotMeasure.Holds => one.Held.Ticks,
             _ => one.Grants,
         };
 }
 
-/// <summary>By what resources are compared.</summary>
+/// <summary>The measures by which resources can be ranked.</summary>
 public enum HotMeasure
 {
     /// <summary>How long callers waited.</summary>
@@ -87,12 +97,12 @@ public enum HotMeasure
     Churn,
 }
 
-/// <summary>What the callers of one instance did with a resource in the last minutes.</summary>
+/// <summary>The recent usage of a resource by the clients of one instance.</summary>
 /// <param name="Kind"><c>locks</c>, <c>elections</c>, <c>semaphores</c> or <c>once</c>.</param>
 /// <param name="Name">Its name.</param>
 public sealed record HotResource(string Kind, string Name)
 {
-    /// <summary>The kinds that there can be.</summary>
+    /// <summary>The possible values of <see cref="Kind"/>.</summary>
     public static readonly IReadOnlyList<string> Kinds =
     [
         .. LeaseKind.All.Where(kind => kind != LeaseKind.Group).Select(kind => kind.Folder),
@@ -101,15 +111,15 @@ public sealed record HotResource(string Kind, string Name)
     /// <summary>Leases that were granted.</summary>
     public long Grants { get; init; }
 
-    /// <summary>Requests that were told that it is taken.</summary>
-    public long Refusals { get; init; }
+    /// <summary>Requests that were rejected because the resource was held.</summary>
+    public long Rejections { get; init; }
 
-    /// <summary>Requests that waited in a queue, whatever became of them.</summary>
+    /// <summary>Requests that waited in the queue, regardless of their outcome.</summary>
     public long Waits { get; init; }
 
-    /// <summary>How long they did, all together.</summary>
+    /// <summary>The total time that requests waited.</summary>
     public TimeSpan Waited { get; init; }
 
-    /// <summary>How long leases were held, all together; of each at most <see cref="HotResources.Window"/>.</summary>
+    /// <summary>The total time that leases were held, counting at most <see cref="HotResources.Window"/> per lease.</summary>
     public TimeSpan Held { get; init; }
 }

@@ -1,96 +1,113 @@
 using System.Diagnostics.Metrics;
-using LockService.Recipes.Queueing.Upkeep;
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Telemetry;
 using LockService.Recipes.Store;
-using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Telemetry;
 
 namespace LockService.Recipes;
 
-/// <summary>What an instance has at the moment, and how much room is left. It is looked at when somebody reads the metrics, and costs nothing otherwise.</summary>
-internal sealed class InstanceMetrics(Coordination instance)
+/// <summary>Gauges for an instance's current usage and limits. They are evaluated only when metrics are collected.</summary>
+internal sealed class InstanceMetrics(
+    LocalWaiters leaseWaiters,
+    QueueRecipe queues,
+    QueueStatistics statistics,
+    BarrierRecipe barriers,
+    LeaseObserver leases,
+    StoreQuotas quotas,
+    CoordinationOptions options
+)
 {
-    private readonly StoreBudget _budget = instance.Services.Lanes.Budget;
-
-    private readonly (string For, WaiterSeats Seats)[] _seats =
+    private readonly (string For, WaiterLimit Seats)[] _seats =
     [
-        ("leases", instance.Held.Seats),
-        ("messages", instance.Queueing.Seats),
-        ("barriers", instance.Barriers.Seats),
+        ("leases", leaseWaiters.Limit),
+        ("messages", queues.Waiters),
+        ("barriers", barriers.Seats),
     ];
 
-    /// <summary>Adds them to a meter, with which they go.</summary>
+    /// <summary>Registers the gauges. They are removed when the meter is disposed.</summary>
     internal void AddTo(Meter meter)
     {
         const string message = "{message}";
         const string name = "{name}";
-        const string caller = "{caller}";
+        const string caller = "{request}";
         meter.CreateObservableGauge(
-            "lockservice.leases.timed",
-            () => instance.Services.Leases.Count,
+            "lockservice.leases.tracked",
+            () => leases.Count,
             "{lease}",
-            "Leases that this instance watches over, those on messages included"
+            "Leases whose expiry this instance tracks, including message leases"
         );
         meter.CreateObservableGauge(
             "lockservice.waiters",
-            () => _seats.Select(one => WaitersFor(one.For, one.Seats.Taken)),
+            () => _seats.Select(one => WaitersFor(one.For, one.Seats.Count)),
             caller,
-            "Callers that wait, by what for"
+            "Waiting requests, by what they wait for"
         );
         meter.CreateObservableGauge(
             "lockservice.waiters.limit",
-            () => _seats.Select(one => WaitersFor(one.For, instance.Services.Options.MaxWaiters)),
+            () => _seats.Select(one => WaitersFor(one.For, options.MaxWaiters)),
             caller,
-            "Callers that may wait, by what for"
+            "Limit on waiting requests, by what they wait for"
         );
         meter.CreateObservableGauge(
             "lockservice.store.size",
-            () => Known(_budget.Stored?.Used),
+            () => IfKnown(quotas.Usage.Data, quotas.Usage.Data.Used),
             "By",
-            "What all instances have stored, as far as this one knows"
+            "Size of the data stored by all instances, as last seen by this instance"
         );
         meter.CreateObservableGauge(
             "lockservice.store.size.limit",
-            () => Known(_budget.Stored?.Limit),
+            () => IfKnown(quotas.Usage.Data, quotas.Limits.DataBytes),
             "By",
-            "What may be stored before new things are refused"
+            "Size of the stored data at which new data is rejected"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.idempotency.size",
+            () => IfKnown(quotas.Usage.Records, quotas.Usage.Records.Used),
+            "By",
+            "Memory used by the idempotency records of all instances"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.idempotency.size.limit",
+            () => IfKnown(quotas.Usage.Records, quotas.Limits.RecordBytes),
+            "By",
+            "Size of the idempotency records at which requests with a key are rejected"
         );
         meter.CreateObservableGauge(
             "lockservice.store.names",
-            () => _budget.Names.Select(one => Names(one.Kind, one.Names)),
+            () => quotas.Usage.AllNames.Where(kind => kind.Value.IsKnown).Select(kind => Names(kind.Key, (int)kind.Value.Used)),
             name,
-            "Names in use, by kind"
+            "Number of resources, by kind"
         );
         meter.CreateObservableGauge(
             "lockservice.store.names.limit",
-            () => _budget.NamesLimit,
+            () => quotas.Limits.Names,
             name,
-            "Names of one kind that may be in use before new ones are refused"
+            "Number of resources of one kind at which new ones are rejected"
         );
 
-        // Told by the instance that sweeps.
+        // Only the elected instance, which runs the sweep, reports the queue statistics.
         meter.CreateObservableGauge(
             "lockservice.queues.ready",
             () => Census(found => found.Ready),
             message,
-            "Messages that could be delivered, in all queues"
+            "Messages that are ready for delivery, in all queues"
         );
         meter.CreateObservableGauge("lockservice.queues.dead", () => Census(found => found.Dead), message, "Dead letters in all queues");
-        meter.CreateObservableGauge(
-            "lockservice.queues.paused",
-            () => Census(found => found.Paused),
-            "{queue}",
-            "Queues that hand out no messages until somebody resumes them"
-        );
+        meter.CreateObservableGauge("lockservice.queues.paused", () => Census(found => found.Paused), "{queue}", "Paused queues");
         meter.CreateObservableGauge(
             "lockservice.queues.oldest",
             () => Census(found => found.Oldest.TotalSeconds),
             "s",
-            "Age of the oldest message in those queues that have some ready"
+            "Age of the oldest message among the queues that have ready messages"
         );
     }
 
-    private IEnumerable<Measurement<T>> Census<T>(Func<QueueCensus.Finding, T> value)
+    private IEnumerable<Measurement<T>> Census<T>(Func<QueueStatistics.Finding, T> value)
         where T : struct =>
-        instance.Queues.Census.Last.Select(found =>
+        statistics.Last.Select(found =>
             found.Label.Length == 0
                 ? new Measurement<T>(value(found))
                 : new Measurement<T>(value(found), new KeyValuePair<string, object?>(NameLabels.Tag, found.Label))
@@ -100,7 +117,6 @@ internal sealed class InstanceMetrics(Coordination instance)
 
     private static Measurement<int> Names(string kind, int names) => new(names, new KeyValuePair<string, object?>("kind", kind));
 
-    /// <summary>Nothing is told of what is not known: a zero would be a claim.</summary>
-    private static IEnumerable<Measurement<T>> Known<T>(T? value)
-        where T : struct => value is { } known ? [new Measurement<T>(known)] : [];
+    /// <summary>Reports nothing before the first reading, because a zero would look like an empty store.</summary>
+    private static IEnumerable<Measurement<long>> IfKnown(StoreUsage.Meter meter, long value) => meter.IsKnown ? [new(value)] : [];
 }

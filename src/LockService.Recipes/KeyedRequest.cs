@@ -5,23 +5,22 @@ using System.Text;
 namespace LockService.Recipes;
 
 /// <summary>
-/// A request that its sender may repeat under a key: what was done for it once is not done again, but answered again. Holds for
-/// <see cref="CoordinationOptions.IdempotencyRetention"/> at least, on all instances.
+/// Identifies a request that has an idempotency key. Within the <see cref="Retention"/>, a retry through any instance receives the first
+/// request's outcome instead of being applied again.
 /// </summary>
 public sealed class KeyedRequest
 {
-    /// <summary>132 bits of the digest in 22 characters of base64url: two requests that share them cannot be found.</summary>
+    /// <summary>22 characters of base64url hold 132 bits of the digest, enough to rule out collisions.</summary>
     private const int DigestCharacters = 22;
 
-    internal const int ShardCharacters = 3;
+    /// <summary>The fingerprint only detects a client's accidental reuse of its own key, so half of the digest suffices.</summary>
+    private const int FingerprintBytes = 16;
 
     private readonly byte[] _fingerprint;
 
-    /// <param name="scope">What the key is about, such as an action and a resource. The same key in another scope is another key.</param>
-    /// <param name="key">The sender's key.</param>
-    /// <param name="fingerprint">
-    /// A digest of everything else that was asked, so that a key that is used for another request is found out. 32 bytes.
-    /// </param>
+    /// <param name="scope">The namespace of the key, such as the principal, the operation and the resource.</param>
+    /// <param name="key">The client's key.</param>
+    /// <param name="fingerprint">The SHA-256 digest of the rest of the request, which detects a key reused for a different request.</param>
     public KeyedRequest(string scope, string key, ReadOnlySpan<byte> fingerprint)
     {
         ArgumentNullException.ThrowIfNull(scope);
@@ -29,36 +28,39 @@ public sealed class KeyedRequest
         ArgumentOutOfRangeException.ThrowIfNotEqual(fingerprint.Length, SHA256.HashSizeInBytes);
         byte[] digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{scope}\0{key}"));
         Digest = Base64Url.EncodeToString(digest)[..DigestCharacters];
-        Shard = Convert.ToHexStringLower(digest)[..ShardCharacters];
-        _fingerprint = fingerprint.ToArray();
+        Shard = ShardOf(digest);
+        _fingerprint = fingerprint[..FingerprintBytes].ToArray();
     }
-
-    /// <summary>Who sends it, and alone may have it forgotten. Default: nobody says who they are.</summary>
-    public string? Principal { get; init; }
-
-    /// <summary>Whether the answer is that of an earlier request. Set before the answer is returned.</summary>
-    public bool Replayed { get; internal set; }
 
     /// <summary>
-    /// What <see cref="Coordination.ForgetAsync"/> is to be told once the sender will not repeat the request; null if it had no effect, or is a repetition itself.
+    /// The minimum time for which the outcome is kept, counted from the request's effect and rounded up to whole seconds. Null, the
+    /// default, means <see cref="CoordinationOptions.IdempotencyRetention"/>. A retry does not change the retention of an existing record.
     /// </summary>
-    public string? Record { get; internal set; }
+    public TimeSpan? Retention { get; init; }
 
-    /// <summary>Whether it only ends or removes something.</summary>
-    internal bool IsEnding { get; private set; }
+    /// <summary>Whether the result was replayed from an earlier request. Set before the result is returned.</summary>
+    public bool Replayed { get; internal set; }
 
-    /// <summary>Says that it only ends or removes something, so that it is carried out however much its sender has stored.</summary>
-    internal KeyedRequest Ending()
-    {
-        IsEnding = true;
-        return this;
-    }
+    /// <summary>Whether the record may use the reserve of the record budget. See <see cref="WithReserve"/>.</summary>
+    internal bool MayUseReserve { get; private set; }
 
-    /// <summary>What identifies scope and key.</summary>
+    /// <summary>The name of the record: a digest of the scope and the key.</summary>
     internal string Digest { get; }
 
-    /// <summary>One of 4,096 groups of keys.</summary>
+    /// <summary>The name of the record's parent znode.</summary>
     internal string Shard { get; }
 
     internal ReadOnlySpan<byte> Fingerprint => _fingerprint;
+
+    /// <summary>Maps a digest to one of the 256 shards.</summary>
+    internal static string ShardOf(ReadOnlySpan<byte> digest) => Convert.ToHexStringLower(digest[..1]);
+
+    /// <summary>
+    /// Marks a request that renews, releases or deletes something, so that it still succeeds when the record budget rejects new work.
+    /// </summary>
+    internal KeyedRequest WithReserve()
+    {
+        MayUseReserve = true;
+        return this;
+    }
 }

@@ -1,14 +1,14 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 
 namespace LockService.Recipes;
 
-/// <summary>What a lease is on; of a lease on several locks the first one.</summary>
+/// <summary>The resource that a lease belongs to; for a multi-lock, the first lock.</summary>
 /// <param name="Kind">The kind of resource, such as <c>locks</c>.</param>
 /// <param name="Name">Its name.</param>
 public sealed record LeasedResource(string Kind, string Name)
 {
-    /// <summary>Reads it from a lease id, without asking whether there is such a lease.</summary>
-    /// <returns>Null if the text can be no lease id, or is that of a message's lease, which tells no name.</returns>
+    /// <summary>Extracts the resource from a lease id without checking that the lease exists.</summary>
+    /// <returns>Null if the text is not a lease id, or is the id of a message lease, which contains no name.</returns>
     public static LeasedResource? Of(string leaseId)
     {
         ArgumentNullException.ThrowIfNull(leaseId);

@@ -1,10 +1,21 @@
 namespace LockService.Recipes;
 
 /// <summary>A page of a list.</summary>
-/// <param name="Items">In the order of the list.</param>
-/// <param name="Next">The name, or for messages the id, behind which the next page begins; null if this is the last one.</param>
+/// <param name="Items">The items in the order of the list.</param>
+/// <param name="Next">The name, or for messages the ID, after which the next page starts; null on the last page.</param>
 public sealed record Page<T>(IReadOnlyList<T> Items, string? Next)
 {
-    /// <summary>Of a list of one level: how names begin that go on below it. Null for other lists.</summary>
+    /// <summary>For a list of one level: the prefixes of the names below that level. Null for other lists.</summary>
     public IReadOnlyList<string>? Prefixes { get; init; }
+
+    /// <summary>The resources within the range of this page whose stored data cannot be read. They are not among the items.</summary>
+    public IReadOnlyList<UnreadableResource> Unreadable { get; init; } = [];
+
+    internal Page<TResult> Select<TResult>(Func<T, TResult> selector) =>
+        new([.. Items.Select(selector)], Next) { Prefixes = Prefixes, Unreadable = Unreadable };
 }
+
+/// <summary>A resource whose znode this version cannot read, because another program or a newer version wrote it.</summary>
+/// <param name="Name">The name of the resource.</param>
+/// <param name="Error">What is wrong, and how to fix it.</param>
+public sealed record UnreadableResource(string Name, string Error);

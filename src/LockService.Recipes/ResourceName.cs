@@ -1,52 +1,51 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
 
 namespace LockService.Recipes;
 
-/// <summary>The rules for the names of locks, counters and queues, and the names of their nodes.</summary>
+/// <summary>The rules for resource names, their order, and their mapping to znode names.</summary>
 public static class ResourceName
 {
-    /// <summary>The longest name, in bytes of UTF-8.</summary>
+    /// <summary>The maximum length of a name, in bytes of UTF-8.</summary>
     public const int MaxLength = 200;
 
-    /// <summary>What ends a part of a name.</summary>
+    /// <summary>Separates the segments of a name.</summary>
     public const char Separator = '/';
 
-    private const string EscapedSeparator = "%2F";
-    private const string Plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:@~-";
-
-    private static readonly SearchValues<char> s_plain = SearchValues.Create(Plain);
+    /// <summary>No name contains this character: permissions use it as their wildcard.</summary>
+    internal const char Reserved = '*';
 
     /// <summary>
-    /// Whether the name has 1 to 200 bytes of letters and digits of any script, and <c>. _ : @ ~ - /</c>, does not start with a dot, and has no part between slashes that is
-    /// empty, <c>.</c> or <c>..</c>.
+    /// Orders names by their bytes in UTF-8. <see cref="StringComparer.Ordinal"/> compares UTF-16 code units instead, which puts emoji
+    /// before U+E000 to U+FFFF.
+    /// </summary>
+    public static IComparer<string> Order { get; } = Comparer<string>.Create(CompareAsUtf8);
+
+    /// <summary>
+    /// Whether the name is 1 to 200 bytes of printable Unicode without <c>*</c>, does not start with a dot, and has no segment between
+    /// slashes that is empty, <c>.</c> or <c>..</c>. These are the rules of <c>ResourceNames</c> in Contracts, which this project cannot
+    /// reference.
     /// </summary>
     public static bool IsValid(string name)
     {
-        if (name is not { Length: > 0 and <= MaxLength } || name[0] == '.')
+        if (name is not { Length: > 0 and <= MaxLength } || name[0] == '.' || Encoding.UTF8.GetByteCount(name) > MaxLength)
         {
             return false;
         }
 
-        if (name.AsSpan().IndexOfAnyExcept(s_plain) < 0)
+        ReadOnlySpan<char> rest = name;
+        while (!rest.IsEmpty)
         {
-            return true;
-        }
-
-        foreach (Rune rune in name.EnumerateRunes())
-        {
-            if (
-                rune.IsAscii
-                    ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal)
-                    : !IsOfSomeScript(rune)
-            )
+            OperationStatus status = Rune.DecodeFromUtf16(rest, out Rune character, out int length);
+            if (status != OperationStatus.Done || character.Value == Reserved || !IsPrintable(character))
             {
                 return false;
             }
+
+            rest = rest[length..];
         }
 
-        return Encoding.UTF8.GetByteCount(name) <= MaxLength && !name.Split(Separator).Any(part => part is "" or "." or "..");
+        return !name.Contains(Separator, StringComparison.Ordinal) || !name.Split(Separator).Any(segment => segment is "" or "." or "..");
     }
 
     internal static void ThrowIfInvalid(string name)
@@ -59,35 +58,58 @@ public static class ResourceName
     }
 
     /// <summary>
-    /// The name of the node. ZooKeeper takes no slash in it, and no character beyond the first 65,536: both are escaped as in URLs. No name has a percent sign, so no two names have
-    /// one node.
+    /// Returns the znode name for a resource name. The characters that ZooKeeper forbids are percent-encoded, and so is <c>%</c> itself, so
+    /// that no two names share a znode. All other characters are kept, because Curator and kazoo clients must arrive at the same path for a
+    /// shared lock.
     /// </summary>
-    internal static string ToNode(string name) =>
-        !name.Contains(Separator, StringComparison.Ordinal) && name.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') < 0
-            ? name
-            : string.Concat(
-                name.EnumerateRunes()
-                    .Select(rune => rune.Value == Separator || !rune.IsBmp ? Uri.EscapeDataString(rune.ToString()) : rune.ToString())
-            );
+    internal static string ToNode(string name)
+    {
+        if (!name.AsSpan().ContainsAny('%', Separator) && !name.AsSpan().ContainsAnyInRange('\uD800', '\uFFFF'))
+        {
+            return name;
+        }
 
-    /// <summary>The name whose node it is. One that another program has made comes back as it is, which is no valid name.</summary>
-    internal static string OfNode(string node) =>
-        node.Contains('%', StringComparison.Ordinal) && Uri.UnescapeDataString(node) is var name && ToNode(name) == node ? name : node;
+        var node = new StringBuilder();
+        foreach (Rune character in name.EnumerateRunes())
+        {
+            bool needsEscape = character.Value is '%' or Separator or (>= 0xE000 and <= 0xF8FF) or >= 0xFFF0;
+            node.Append(needsEscape ? Uri.EscapeDataString(character.ToString()) : character.ToString());
+        }
 
-    /// <summary>The name as it is within a lease id, which callers may put into a path with or without escapes.</summary>
-    internal static string ToIdPart(string name) => name.Replace($"{Separator}", EscapedSeparator, StringComparison.Ordinal);
+        return node.ToString();
+    }
 
-    /// <summary>The name within a lease id.</summary>
-    internal static string OfIdPart(string text) => text.Replace(EscapedSeparator, $"{Separator}", StringComparison.OrdinalIgnoreCase);
+    /// <summary>
+    /// The inverse of <see cref="ToNode"/>. For a znode that <see cref="ToNode"/> cannot have produced, such as <c>a%41</c> created by
+    /// another ZooKeeper client, the result is an invalid name, so that the znode is not mistaken for a resource.
+    /// </summary>
+    internal static string OfNode(string node)
+    {
+        if (!node.Contains('%', StringComparison.Ordinal))
+        {
+            return node;
+        }
 
-    private static bool IsOfSomeScript(Rune rune) =>
-        Rune.GetUnicodeCategory(rune)
-            is UnicodeCategory.UppercaseLetter
-                or UnicodeCategory.LowercaseLetter
-                or UnicodeCategory.TitlecaseLetter
-                or UnicodeCategory.ModifierLetter
-                or UnicodeCategory.OtherLetter
-                or UnicodeCategory.NonSpacingMark
-                or UnicodeCategory.SpacingCombiningMark
-                or UnicodeCategory.DecimalDigitNumber;
+        string name = Uri.UnescapeDataString(node);
+        return ToNode(name) == node ? name : Reserved + node;
+    }
+
+    private static int CompareAsUtf8(string left, string right)
+    {
+        int common = left.AsSpan().CommonPrefixLength(right);
+        if (common == left.Length || common == right.Length)
+        {
+            return left.Length - right.Length;
+        }
+
+        return Rank(left[common]) - Rank(right[common]);
+
+        // A surrogate belongs to a code point above U+FFFF.
+        static int Rank(char unit) => char.IsSurrogate(unit) ? unit + 0x10000 : unit;
+    }
+
+    private static bool IsPrintable(Rune character) =>
+        !Rune.IsControl(character)
+        && character.Value is not (>= 0x2028 and <= 0x202E or >= 0x2066 and <= 0x2069 or >= 0xFDD0 and <= 0xFDEF)
+        && (character.Value & 0xFFFE) != 0xFFFE;
 }

@@ -1,36 +1,38 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Documents;
 
 namespace LockService.Recipes;
 
-/// <summary>What must hold for a state to be changed that somebody sets, such as that of a counter.</summary>
-/// <param name="Exists">Whether there must be one; null if that does not matter.</param>
-/// <param name="Versions">The versions of which it must have one, and so exist; null if any will do.</param>
+/// <summary>The precondition of a write to a counter or configuration key, like HTTP's <c>If-Match</c> and <c>If-None-Match</c>.</summary>
+/// <param name="Exists">Whether the resource must exist or must not exist; null for either.</param>
+/// <param name="Versions">The resource must exist and have one of these versions; null for any version.</param>
 public sealed record StateCondition(bool? Exists = null, IReadOnlyList<long>? Versions = null)
 {
     /// <summary>No condition.</summary>
     public static StateCondition None { get; } = new();
 
+    internal bool IsNone => Exists is null && Versions is null;
+
     internal bool HoldsFor<T>(DocumentNode<T> document) => HoldsFor(document.Content is not null, document.Zxid);
 
-    /// <param name="exists">Whether there is such a state.</param>
-    /// <param name="version">Its version; null if nothing can name that yet.</param>
+    /// <param name="exists">Whether the resource exists.</param>
+    /// <param name="version">The resource's version; null if it has an uncommitted change, whose version no client can know yet.</param>
     internal bool HoldsFor(bool exists, long? version) =>
         (Exists is not { } wanted || wanted == exists)
         && (Versions is null || (exists && version is { } known && Versions.Contains(known)));
 }
 
-/// <summary>What became of a removal.</summary>
+/// <summary>The result of removing a resource.</summary>
 public enum RemoveResult
 {
-    /// <summary>It is gone.</summary>
+    /// <summary>The resource was removed.</summary>
     Removed,
 
-    /// <summary>There is none.</summary>
+    /// <summary>The resource did not exist.</summary>
     NotFound,
 
     /// <summary>The condition did not hold, and nothing was changed.</summary>
     ConditionFailed,
 
-    /// <summary>Somebody uses it, and nothing was changed. Never told of counters.</summary>
+    /// <summary>The resource has holders or waiters, and nothing was changed. Does not apply to counters.</summary>
     InUse,
 }

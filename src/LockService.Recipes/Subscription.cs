@@ -1,89 +1,87 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Feeds;
 
 namespace LockService.Recipes;
 
 /// <summary>
-/// What happens, as it happens. Events come in order, each once, as long as the stream says nothing else: where some may be missing it has an event
-/// with the state as it is now (<see cref="CoordinationEvent.IsResync"/>). Dispose it to stop.
+/// One client's stream of events. Events are delivered in order and without duplicates. Where some may have been missed, the stream
+/// delivers a snapshot of the current state instead (<see cref="CoordinationEvent.IsResync"/>). Dispose it to unsubscribe.
 /// </summary>
 /// <remarks>
-/// The events are for people and programs that want to know; they come a moment after what they tell. Nothing safe can be built on not having
-/// heard of something.
+/// Events arrive shortly after the change, so the absence of an event proves nothing and must not be relied on for safety. A subscription
+/// supports one reader at a time.
 /// </remarks>
 public sealed class Subscription<TEvent> : IDisposable
     where TEvent : CoordinationEvent
 {
-    private readonly RecipeServices _services;
-    private readonly OpenFeeds<TEvent>.Listener _listener;
+    private readonly FeedRegistry<TEvent>.Listener _listener;
     private readonly Func<CancellationToken, Task<TEvent?>> _present;
-    private long _place;
-    private bool _isBehind;
+    private long _position;
+    private bool _needsResync;
 
-    /// <param name="services">The recipe's.</param>
-    /// <param name="listener">Where the events come from; disposed of with this.</param>
-    /// <param name="present">Reads what a reader is told that may have missed something; null for nothing.</param>
+    /// <param name="listener">The source of the events. The subscription disposes it.</param>
+    /// <param name="present">Reads the snapshot event for a resync; returns null to send none.</param>
     /// <param name="lastEventId">
-    /// Where an earlier stream ended, to go on there if that is still known; null if there was none. The stream begins with the present state otherwise.
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
     /// </param>
     internal Subscription(
-        RecipeServices services,
-        OpenFeeds<TEvent>.Listener listener,
+        FeedRegistry<TEvent>.Listener listener,
         Func<CancellationToken, Task<TEvent?>> present,
         string? lastEventId = null
     )
     {
-        (_services, _listener, _present) = (services, listener, present);
-        long? place = Log.PlaceBehind(lastEventId);
-        (_place, _isBehind) = (place ?? Log.End, place is null);
+        (_listener, _present) = (listener, present);
+        long? place = Log.PositionAfter(lastEventId);
+        (_position, _needsResync) = (place ?? Log.End, place is null);
     }
 
-    /// <summary>Whether nothing more will come.</summary>
+    /// <summary>Whether the stream has ended.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>Which events are wanted. A resync that is not wanted says that something else was missed. Default: all.</summary>
+    /// <summary>
+    /// Filters the events. A resync event that is filtered out concerns something else and triggers no snapshot. Default: all events.
+    /// </summary>
     internal Func<TEvent, bool> IsWanted { get; init; } = _ => true;
 
-    /// <summary>Behind which of them nothing more comes. Default: none.</summary>
+    /// <summary>Identifies an event that ends the stream. Default: none.</summary>
     internal Func<TEvent, bool> IsLast { get; init; } = _ => false;
 
     /// <summary>
-    /// Whether a reader who has heard no more than the present state is told it anew when they come back, since the log may go on with what was before
-    /// it. Default: no.
+    /// If true, a stream cannot be resumed from a snapshot's id, and the client receives a new snapshot instead. This is needed where the
+    /// log may still deliver events that are older than the snapshot. Default false.
     /// </summary>
     internal bool EndsAtPresent { get; init; }
 
     private EventLog<TEvent> Log => _listener.Feed.Log;
 
     /// <summary>Waits for the next events.</summary>
-    /// <param name="most">How long; more than zero.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <returns>In order; none if nothing happened.</returns>
-    /// <exception cref="StoreUnavailableException">What was missed could not be found out; the call may be repeated.</exception>
+    /// <param name="most">The timeout, greater than zero.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>The events in order; empty on timeout.</returns>
+    /// <exception cref="StoreUnavailableException">The snapshot could not be read. The call can be retried.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
-    public async Task<IReadOnlyList<TEvent>> ReadAsync(TimeSpan most, CancellationToken cancellation)
+    public async Task<IReadOnlyList<TEvent>> ReadAsync(TimeSpan most, CancellationToken cancellationToken)
     {
-        (IReadOnlyList<TEvent>? events, Task grown) = Log.Behind(_place);
-        if (!_isBehind && events is { Count: 0 })
+        (IReadOnlyList<TEvent>? events, Task grown) = Log.ReadAfter(_position);
+        if (!_needsResync && events is { Count: 0 })
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _services.Draining);
-            await grown.WaitAsync(most, _services.Clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-            (events, _) = Log.Behind(_place);
+            await _listener.WaitAsync(grown, most, cancellationToken);
+            cancellationToken.ThrowIfCancellationRequested();
+            (events, _) = Log.ReadAfter(_position);
         }
 
-        if (_services.Draining.IsCancellationRequested)
+        if (_listener.IsDraining)
         {
             throw new DrainingException();
         }
 
-        if (_isBehind || events is null || (events.Count > 0 && IsGap(events[0])))
+        if (_needsResync || events is null || (events.Count > 0 && IsGap(events[0])))
         {
-            return await CatchUpAsync(cancellation).ConfigureAwait(false);
+            return await CatchUpAsync(cancellationToken);
         }
 
         TEvent[] next = [.. events.TakeWhile(one => !IsGap(one))];
-        _place += next.Length;
-        _isBehind = next.Length < events.Count;
+        _position += next.Length;
+        _needsResync = next.Length < events.Count;
         next = [.. next.Where(IsWanted)];
         IsOver |= Array.Exists(next, one => IsLast(one));
         return next;
@@ -92,21 +90,21 @@ public sealed class Subscription<TEvent> : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _listener.Dispose();
 
-    /// <summary>Whether something is missing at this place that the reader wants to know.</summary>
+    /// <summary>Whether the event marks a gap that concerns this subscriber.</summary>
     private bool IsGap(TEvent one) => one.IsResync && IsWanted(one);
 
-    /// <summary>Some events may be missing: reads what they would have told.</summary>
-    private async Task<IReadOnlyList<TEvent>> CatchUpAsync(CancellationToken cancellation)
+    /// <summary>Skips to the end of the log and returns a snapshot in place of the missed events.</summary>
+    private async Task<IReadOnlyList<TEvent>> CatchUpAsync(CancellationToken cancellationToken)
     {
         long place = Log.End;
-        TEvent? present = await _present(cancellation).ConfigureAwait(false);
-        (_place, _isBehind) = (place, false);
+        TEvent? present = await _present(cancellationToken);
+        (_position, _needsResync) = (place, false);
         if (present is null)
         {
             return [];
         }
 
-        present.Id = EndsAtPresent ? Log.IdOfNoPlace : Log.IdOf(place);
+        present.Id = EndsAtPresent ? Log.UnresumableId : Log.IdOf(place);
         IsOver = IsLast(present);
         return [present];
     }

@@ -2,53 +2,63 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>One of the identities that a server has given to a connection.</summary>
-/// <param name="Scheme">The authentication scheme: <c>ip</c> always, and <c>digest</c>, <c>sasl</c> or <c>x509</c>.</param>
-/// <param name="User">Who, without secrets.</param>
+/// <summary>An identity that the server has associated with a connection.</summary>
+/// <param name="Scheme">The authentication scheme: <c>ip</c> (every connection has one), <c>digest</c>, <c>sasl</c> or <c>x509</c>.</param>
+/// <param name="User">The user name or address. Never contains a password.</param>
 public readonly record struct ClientIdentity(string Scheme, string User);
 
-/// <summary>Who may do what with a node, and who one is. Access control lists are not inherited: each node has its own.</summary>
+/// <summary>Operations on access control lists (ACLs) and identities. ACLs are not inherited: each znode has its own.</summary>
 public static class AccessOperations
 {
-    /// <summary>Reads a node's access control list. Needs <see cref="Permissions.Read"/> or <see cref="Permissions.Admin"/> since 3.4.14 and 3.5.5.</summary>
-    /// <returns>The list and the node's state, or null if there is no such node.</returns>
-    /// <exception cref="RequestRefusedException"><see cref="ErrorCode.NoAuth"/>.</exception>
-    public static Task<NodeAcl?> GetAclAsync(this ZooKeeperClient client, string path, CancellationToken cancellation = default)
+    /// <summary>
+    /// Reads a znode's ACL. Since ZooKeeper 3.4.14 and 3.5.5 this requires <see cref="Permissions.Read"/> or
+    /// <see cref="Permissions.Admin"/>.
+    /// </summary>
+    /// <returns>The ACL and the znode's stat, or null if the znode does not exist.</returns>
+    /// <exception cref="RequestRejectedException">The caller lacks permission (<see cref="ErrorCode.NoAuth"/>).</exception>
+    public static Task<NodeAcl?> GetAclAsync(this ZooKeeperClient client, string path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         NodePath.ThrowIfInvalid(path);
-        return client.Send<GetAclMessage, NodeAcl?>(new GetAclMessage(client.ServerPath(path)), path, cancellation);
+        return client.Send<GetAclMessage, NodeAcl?>(new GetAclMessage(client.ServerPath(path)), path, cancellationToken);
     }
 
-    /// <summary>Replaces a node's access control list. Needs <see cref="Permissions.Admin"/>. No watch reports it.</summary>
-    /// <param name="client">The session.</param>
+    /// <summary>Replaces a znode's ACL. Requires <see cref="Permissions.Admin"/>. The change does not trigger watches.</summary>
+    /// <param name="client">The client that sends the request.</param>
     /// <param name="path">An absolute path.</param>
-    /// <param name="acl">The new list, with one entry at least.</param>
-    /// <param name="aclVersion">The expected <see cref="Stat.AclVersion"/>; -1 for any. The version of the data plays no part.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>.</param>
-    /// <returns>The node's state afterwards.</returns>
-    /// <exception cref="RequestRefusedException">
-    /// <see cref="ErrorCode.NoNode"/>, <see cref="ErrorCode.BadVersion"/>, <see cref="ErrorCode.NoAuth"/>, and
-    /// <see cref="ErrorCode.InvalidAcl"/> for an empty list, an unknown scheme or an id that is none in its scheme.
+    /// <param name="acl">The new ACL, with at least one entry.</param>
+    /// <param name="aclVersion">The expected <see cref="Stat.AclVersion"/> (not the data version), or -1 for any.</param>
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on <see cref="ZooKeeperClient"/>.</param>
+    /// <returns>The znode's stat after the change.</returns>
+    /// <exception cref="RequestRejectedException">
+    /// <see cref="ErrorCode.NoNode"/>, <see cref="ErrorCode.BadVersion"/>, <see cref="ErrorCode.NoAuth"/>, or
+    /// <see cref="ErrorCode.InvalidAcl"/> for an empty list, an unknown scheme or a malformed id.
     /// </exception>
     public static Task<Stat> SetAclAsync(
         this ZooKeeperClient client,
         string path,
         IReadOnlyList<Acl> acl,
         int aclVersion,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(acl);
         NodePath.ThrowIfInvalid(path);
-        return client.Send<SetAclMessage, Stat>(new SetAclMessage(client.ServerPath(path), Acl.Copy(acl), aclVersion), path, cancellation);
+        return client.Send<SetAclMessage, Stat>(
+            new SetAclMessage(client.ServerPath(path), Acl.Copy(acl), aclVersion),
+            path,
+            cancellationToken
+        );
     }
 
-    /// <summary>Asks the server in use for the identities of this connection (ZooKeeper 3.7 and later; older servers close the connection).</summary>
-    public static Task<IReadOnlyList<ClientIdentity>> WhoAmIAsync(this ZooKeeperClient client, CancellationToken cancellation = default)
+    /// <summary>Returns the identities of the current connection. Requires ZooKeeper 3.7; older servers close the connection.</summary>
+    public static Task<IReadOnlyList<ClientIdentity>> WhoAmIAsync(
+        this ZooKeeperClient client,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.Send<WhoAmIMessage, IReadOnlyList<ClientIdentity>>(default, null, cancellation);
+        return client.Send<WhoAmIMessage, IReadOnlyList<ClientIdentity>>(default, null, cancellationToken);
     }
 }

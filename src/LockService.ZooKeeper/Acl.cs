@@ -1,10 +1,10 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>What an access control entry permits.</summary>
+/// <summary>The permissions that an ACL entry grants.</summary>
 [Flags]
 public enum Permissions
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No permissions.</summary>
     None = 0,
 
     /// <summary>Read data and list children.</summary>
@@ -27,17 +27,17 @@ public enum Permissions
 }
 
 /// <summary>One entry of an access control list.</summary>
-/// <param name="Permissions">What is permitted.</param>
+/// <param name="Permissions">The permissions granted.</param>
 /// <param name="Scheme">The authentication scheme: <c>world</c>, <c>digest</c>, <c>ip</c>, <c>sasl</c>, <c>x509</c>, <c>auth</c>.</param>
-/// <param name="Id">Who, in the scheme's own terms.</param>
+/// <param name="Id">The identity that receives the permissions, in the scheme's format, such as <c>anyone</c> for <c>world</c>.</param>
 public sealed record Acl(Permissions Permissions, string Scheme, string Id)
 {
-    /// <summary>Everybody may do everything: the default of every creation.</summary>
+    /// <summary>Grants all permissions to every client. This is the default ACL for new znodes.</summary>
     public static IReadOnlyList<Acl> Open { get; } = [new Acl(Permissions.All, "world", "anyone")];
 
     /// <summary>
-    /// The caller's list as it is now, <see cref="Open"/> if they gave none: it is encoded later, by a thread that must not meet a list
-    /// that changes or throws.
+    /// Returns a validated copy of the list, or <see cref="Open"/> for null. The writer thread encodes the ACL later, and must not be
+    /// exposed to a list that the caller modifies or that contains nulls.
     /// </summary>
     internal static IReadOnlyList<Acl> Copy(IReadOnlyList<Acl>? list)
     {

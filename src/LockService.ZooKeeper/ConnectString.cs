@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>One server of an ensemble, as named by the user; the name is resolved anew at every connection attempt.</summary>
+/// <summary>The host and port of one ZooKeeper server. The host name is resolved again for every connection attempt.</summary>
 /// <param name="Host">A host name or an address.</param>
 /// <param name="Port">The client port, 1 to 65535.</param>
 public sealed record ServerName(string Host, int Port)
@@ -16,7 +16,7 @@ public sealed class ConnectString
 {
     private const int DefaultPort = 2181;
 
-    /// <summary>The limit of the domain name system; resolvers throw on more.</summary>
+    /// <summary>The maximum length of a DNS name. Resolvers throw on longer names.</summary>
     private const int LongestHost = 253;
 
     private ConnectString(IReadOnlyList<ServerName> servers, string chroot)
@@ -28,11 +28,11 @@ public sealed class ConnectString
     /// <summary>The servers, in the order given; at least one.</summary>
     public IReadOnlyList<ServerName> Servers { get; }
 
-    /// <summary>The prefix of every path sent, without a trailing "/"; empty if there is none.</summary>
+    /// <summary>The prefix added to every path, without a trailing "/". Empty if there is no chroot.</summary>
     public string Chroot { get; }
 
     /// <summary>Parses a connect string.</summary>
-    /// <exception cref="FormatException">The text is not a connect string; the message says where.</exception>
+    /// <exception cref="FormatException">The text is not a valid connect string. The message names the invalid part.</exception>
     public static ConnectString Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -56,7 +56,7 @@ public sealed class ConnectString
         return servers.Length > 0 ? new ConnectString(servers, chroot) : throw new FormatException("The connect string names no server.");
     }
 
-    /// <summary>The same servers, with paths as they are there.</summary>
+    /// <summary>Returns a connect string with the same servers and no chroot.</summary>
     public ConnectString WithoutChroot() => new(Servers, "");
 
     /// <inheritdoc/>

@@ -1,26 +1,31 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>The kinds of node. The values are the flags of the wire protocol.</summary>
+/// <summary>The types of znode. The values are the create flags of the wire protocol.</summary>
 public enum CreateMode
 {
-    /// <summary>Lives until it is deleted.</summary>
+    /// <summary>The znode exists until it is deleted.</summary>
     Persistent = 0,
 
-    /// <summary>Lives until it is deleted or its session ends. Cannot have children.</summary>
+    /// <summary>The znode exists until it is deleted or its session ends. It cannot have children.</summary>
     Ephemeral = 1,
 
-    /// <summary>Persistent; the server appends a ten-digit number that rises with every creation under the same parent.</summary>
+    /// <summary>A persistent znode. The server appends a ten-digit number that increases with every create under the same parent.</summary>
     PersistentSequential = 2,
 
-    /// <summary>Ephemeral; the server appends a ten-digit number that rises with every creation under the same parent.</summary>
+    /// <summary>An ephemeral znode. The server appends a ten-digit number that increases with every create under the same parent.</summary>
     EphemeralSequential = 3,
 
-    /// <summary>Persistent; removed by the server some time after its last child went away. One that never had a child stays.</summary>
+    /// <summary>
+    /// A znode that the server deletes some time after its last child is deleted. A container that never had a child is kept.
+    /// </summary>
     Container = 4,
 
-    /// <summary>Persistent; removed once it is empty and unchanged for its TTL. Needs <c>extendedTypesEnabled</c> on every server.</summary>
+    /// <summary>
+    /// A znode that the server deletes once it has no children and has not been modified for its TTL. Requires <c>extendedTypesEnabled</c>
+    /// on every server.
+    /// </summary>
     PersistentWithTtl = 5,
 
-    /// <summary>As <see cref="PersistentWithTtl"/>, with a sequence number.</summary>
+    /// <summary>Like <see cref="PersistentWithTtl"/>, with a sequence number appended to the name.</summary>
     PersistentSequentialWithTtl = 6,
 }

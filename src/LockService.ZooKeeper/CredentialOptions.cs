@@ -1,32 +1,33 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>
-/// What a connection proves or claims to be, besides its TLS certificate. It is repeated on every connection, before watches and requests;
-/// if it is refused the session ends with <see cref="SessionEnd.AuthenticationFailed"/>, since going on as nobody could hide that.
-/// </summary>
+/// <summary>The credentials that the client presents in addition to its TLS certificate.</summary>
+/// <remarks>
+/// The client authenticates on every new connection, before it restores watches or sends requests. If the server rejects the credentials,
+/// the session ends with <see cref="SessionEnd.AuthenticationFailed"/>; continuing unauthenticated would hide the failure.
+/// </remarks>
 public sealed record CredentialOptions
 {
     /// <summary>
-    /// The users whose rights the session has by the scheme <c>digest</c>; they add up. Default: none. ZooKeeper does not verify them: a
-    /// wrong password makes another identity, without the rights of the right one.
+    /// Credentials for the <c>digest</c> scheme. The session has the permissions of all of them. Default: none. ZooKeeper does not verify
+    /// digest passwords: a wrong password yields a different identity, which matches no ACL entry.
     /// </summary>
     public IReadOnlyList<UserPassword> Digest { get; init; } = [];
 
     /// <summary>
-    /// The user to authenticate as by SASL, mechanism DIGEST-MD5. Default: none. Servers verify it, and this client verifies that the
-    /// server knows the password too.
+    /// Credentials for SASL DIGEST-MD5. Default: none. Authentication is mutual: the server verifies the password, and the client verifies
+    /// that the server knows it too.
     /// </summary>
     public UserPassword? Sasl { get; init; }
 
     /// <summary>
-    /// Whether passwords are used on connections without TLS, where whoever can listen reads those of <see cref="Digest"/> and can try to
-    /// guess that of <see cref="Sasl"/>. Default: no; the client then refuses to start.
+    /// Allows passwords on connections without TLS, where an eavesdropper can read <see cref="Digest"/> passwords and brute-force the
+    /// <see cref="Sasl"/> password. Default: false, in which case the client's constructor throws.
     /// </summary>
     public bool AllowPasswordsWithoutTls { get; init; }
 
     /// <summary>
-    /// A list that permits everything to these users and nothing to anybody else, for <see cref="ZooKeeperOptions.NewNodeAcl"/>;
-    /// <see cref="Acl.Open"/> if there are none.
+    /// An ACL that grants all permissions to the configured users only, for use as <see cref="ZooKeeperOptions.NewNodeAcl"/>.
+    /// <see cref="Acl.Open"/> if no user is configured.
     /// </summary>
     public IReadOnlyList<Acl> OwnNodes
     {
@@ -44,7 +45,7 @@ public sealed record CredentialOptions
         {
             throw new ArgumentException(
                 $"Passwords are not sent without TLS: set {nameof(ZooKeeperOptions)}.{nameof(ZooKeeperOptions.Tls)}, "
-                    + $"or {nameof(AllowPasswordsWithoutTls)} if others cannot listen."
+                    + $"or {nameof(AllowPasswordsWithoutTls)} if the network is trusted."
             );
         }
     }

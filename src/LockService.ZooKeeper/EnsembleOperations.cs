@@ -5,36 +5,36 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>
-/// The servers that make up the ensemble (ZooKeeper 3.5 and later). Their list is the data of <see cref="ConfigPath"/>: one line
-/// <c>server.N=host:port:port:role;address:port</c> for each, and <c>version=</c> in hexadecimal, which is the configuration's id.
-/// A standalone server has an empty one.
-/// </summary>
+/// <summary>Reads and changes the ensemble's membership (dynamic reconfiguration, ZooKeeper 3.5 and later).</summary>
+/// <remarks>
+/// The configuration is the data of <see cref="ConfigPath"/>: one line <c>server.N=host:port:port:role;address:port</c> per server, and a
+/// line <c>version=</c> with the configuration's id in hexadecimal. It is empty on a standalone server.
+/// </remarks>
 public static class EnsembleOperations
 {
-    /// <summary>The node that holds the configuration; the same for every client, whatever its chroot.</summary>
+    /// <summary>The znode that holds the configuration. The chroot does not apply to this path.</summary>
     public const string ConfigPath = "/zookeeper/config";
 
-    /// <summary>Reads the configuration as the server in use knows it.</summary>
-    /// <returns>The lines, in UTF-8; null on servers before 3.5.</returns>
-    public static Task<NodeData?> GetConfigAsync(this ZooKeeperClient client, CancellationToken cancellation = default)
+    /// <summary>Reads the configuration from the connected server, whose copy may be stale.</summary>
+    /// <returns>The configuration as UTF-8 text, or null on servers before 3.5.</returns>
+    public static Task<NodeData?> GetConfigAsync(this ZooKeeperClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.Send<GetDataMessage, NodeData?>(new GetDataMessage(ConfigPath), ConfigPath, cancellation);
+        return client.Send<GetDataMessage, NodeData?>(new GetDataMessage(ConfigPath), ConfigPath, cancellationToken);
     }
 
-    /// <summary>As <see cref="GetConfigAsync"/>, and sets a watch for changes of it.</summary>
-    public static Task<Watched<NodeData>?> WatchConfigAsync(this ZooKeeperClient client, CancellationToken cancellation = default)
+    /// <summary>Like <see cref="GetConfigAsync"/>, and also sets a one-shot watch on the configuration.</summary>
+    public static Task<Watched<NodeData>?> WatchConfigAsync(this ZooKeeperClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client.Watches.ReadDataAsync(ConfigPath, ConfigPath, cancellation);
+        return client.Watches.ReadDataAsync(ConfigPath, ConfigPath, cancellationToken);
     }
 
-    /// <summary>The servers that a configuration names, for <see cref="ZooKeeperClient.UpdateServers"/>.</summary>
-    /// <param name="config">What <see cref="GetConfigAsync"/> and the others here return.</param>
+    /// <summary>Extracts the client addresses from a configuration, for <see cref="ZooKeeperClient.UpdateServers"/>.</summary>
+    /// <param name="config">A configuration returned by another method of this class.</param>
     /// <returns>
-    /// One for each server with a client port, at its address for clients, or at the one for other servers if clients may use any. The
-    /// ports are those without TLS: a configuration has no others.
+    /// One entry per server that has a client port. If the client address is a wildcard, the server's quorum address is used instead. These
+    /// are plaintext ports, because the configuration does not list TLS ports.
     /// </returns>
     public static IReadOnlyList<ServerName> ServersIn(NodeData config)
     {
@@ -43,13 +43,20 @@ public static class EnsembleOperations
     }
 
     /// <summary>Adds servers to the ensemble, changes their roles and addresses, and removes servers.</summary>
-    /// <param name="client">The session; it needs <see cref="Permissions.Write"/> on <see cref="ConfigPath"/>.</param>
-    /// <param name="joining">Lines as in the configuration; none if nobody joins. A participant must be running and follow already.</param>
-    /// <param name="leaving">Numbers of servers; none if nobody leaves. Who is in neither list stays as they are.</param>
-    /// <param name="configId">The expected id of the present configuration, its <c>version</c>; -1 for any.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>. After an unknown outcome the configuration tells.</param>
+    /// <param name="client">
+    /// The client that sends the request. It needs <see cref="Permissions.Write"/> on <see cref="ConfigPath"/>.
+    /// </param>
+    /// <param name="joining">
+    /// The configuration lines of the servers to add or change; may be empty. A new participant must already be running and connected to
+    /// the leader.
+    /// </param>
+    /// <param name="leaving">The ids of the servers to remove; may be empty. Servers in neither list are unchanged.</param>
+    /// <param name="configId">The expected <c>version</c> of the current configuration, or -1 for any.</param>
+    /// <param name="cancellationToken">
+    /// Stops waiting for the reply. After an unknown outcome, read the configuration to see whether it changed.
+    /// </param>
     /// <returns>The new configuration.</returns>
-    /// <exception cref="RequestRefusedException">
+    /// <exception cref="RequestRejectedException">
     /// <see cref="ErrorCode.ReconfigDisabled"/>, <see cref="ErrorCode.NoAuth"/>, <see cref="ErrorCode.BadVersion"/>,
     /// <see cref="ErrorCode.NewConfigNoQuorum"/>, <see cref="ErrorCode.ReconfigInProgress"/>, <see cref="ErrorCode.BadArguments"/>, and
     /// <see cref="ErrorCode.Unimplemented"/> on a standalone server.
@@ -59,7 +66,7 @@ public static class EnsembleOperations
         IReadOnlyCollection<string> joining,
         IReadOnlyCollection<int> leaving,
         long configId = -1,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -67,29 +74,31 @@ public static class EnsembleOperations
         ArgumentNullException.ThrowIfNull(leaving);
         string? join = joining.Count == 0 ? null : string.Join(',', joining);
         string? leave = leaving.Count == 0 ? null : string.Join(',', leaving);
-        return Send(client, new ReconfigMessage(join, leave, null, configId), cancellation);
+        return Send(client, new ReconfigMessage(join, leave, null, configId), cancellationToken);
     }
 
-    /// <summary>Replaces the list of servers. For the rest see <see cref="ReconfigureAsync"/>.</summary>
-    /// <param name="client">The session; it needs <see cref="Permissions.Write"/> on <see cref="ConfigPath"/>.</param>
-    /// <param name="members">The lines of all servers of the new configuration.</param>
-    /// <param name="configId">The expected id of the present configuration; -1 for any.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>.</param>
+    /// <summary>Replaces the ensemble's entire membership. Errors are the same as for <see cref="ReconfigureAsync"/>.</summary>
+    /// <param name="client">
+    /// The client that sends the request. It needs <see cref="Permissions.Write"/> on <see cref="ConfigPath"/>.
+    /// </param>
+    /// <param name="members">The configuration lines of all servers in the new ensemble.</param>
+    /// <param name="configId">The expected <c>version</c> of the current configuration, or -1 for any.</param>
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on <see cref="ZooKeeperClient"/>.</param>
     /// <returns>The new configuration.</returns>
     public static Task<NodeData> ReplaceServersAsync(
         this ZooKeeperClient client,
         IReadOnlyCollection<string> members,
         long configId = -1,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(members);
         ArgumentOutOfRangeException.ThrowIfZero(members.Count, nameof(members));
-        return Send(client, new ReconfigMessage(null, null, string.Join(',', members), configId), cancellation);
+        return Send(client, new ReconfigMessage(null, null, string.Join(',', members), configId), cancellationToken);
     }
 
-    /// <returns>Null for a line that is not about a server, or about one without a client port.</returns>
+    /// <returns>Null if the line does not describe a server, or the server has no client port.</returns>
     private static ServerName? ServerIn(string line)
     {
         int equals = line.IndexOf('=', StringComparison.Ordinal);
@@ -99,7 +108,7 @@ public static class EnsembleOperations
             return null;
         }
 
-        // A bare port, or address:port.
+        // The client address is either "port" or "address:port".
         string forClients = line[(semicolon + 1)..].Trim();
         int colon = forClients.LastIndexOf(':');
         string host = forClients[..Math.Max(colon, 0)].Trim('[', ']');
@@ -116,6 +125,6 @@ public static class EnsembleOperations
         return new ServerName(host, int.Parse(forClients.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
     }
 
-    private static Task<NodeData> Send(ZooKeeperClient client, ReconfigMessage message, CancellationToken cancellation) =>
-        client.Send<ReconfigMessage, NodeData>(message, ConfigPath, cancellation);
+    private static Task<NodeData> Send(ZooKeeperClient client, ReconfigMessage message, CancellationToken cancellationToken) =>
+        client.Send<ReconfigMessage, NodeData>(message, ConfigPath, cancellationToken);
 }

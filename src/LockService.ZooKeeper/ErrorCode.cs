@@ -1,72 +1,72 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>Error codes of the wire protocol. A code this list does not know is carried through as its number.</summary>
+/// <summary>Error codes of the wire protocol. A code that is not listed here is passed through as its number.</summary>
 public enum ErrorCode
 {
     /// <summary>No error.</summary>
     Ok = 0,
 
-    /// <summary>A part of a transaction that was not tried, because an earlier part failed.</summary>
+    /// <summary>This operation of a transaction was not attempted, because an earlier one failed.</summary>
     RuntimeInconsistency = -2,
 
     /// <summary>The server could not decode the request.</summary>
     MarshallingError = -5,
 
-    /// <summary>The server does not know the operation, or it is switched off.</summary>
+    /// <summary>The server does not support the operation, or the feature is disabled.</summary>
     Unimplemented = -6,
 
-    /// <summary>A path, a flag or a TTL the server refuses.</summary>
+    /// <summary>The path, create flags or TTL are invalid.</summary>
     BadArguments = -8,
 
-    /// <summary>The servers that a reconfiguration names have no quorum that is running and up to date.</summary>
+    /// <summary>The proposed configuration has no quorum of running, up-to-date servers.</summary>
     NewConfigNoQuorum = -13,
 
-    /// <summary>Another reconfiguration has not ended yet.</summary>
+    /// <summary>Another reconfiguration is in progress.</summary>
     ReconfigInProgress = -14,
 
-    /// <summary>The node, or the parent of a node to create, does not exist.</summary>
+    /// <summary>The znode does not exist, or the parent of the znode to create does not.</summary>
     NoNode = -101,
 
     /// <summary>The ACL denies the operation.</summary>
     NoAuth = -102,
 
-    /// <summary>The node's version, or that of the ensemble's configuration, is not the expected one.</summary>
+    /// <summary>The version of the znode, or of the ensemble's configuration, differs from the expected version.</summary>
     BadVersion = -103,
 
-    /// <summary>Ephemeral nodes cannot have children.</summary>
+    /// <summary>Ephemeral znodes cannot have children.</summary>
     NoChildrenForEphemerals = -108,
 
-    /// <summary>The node exists already.</summary>
+    /// <summary>The znode already exists.</summary>
     NodeExists = -110,
 
-    /// <summary>The node still has children.</summary>
+    /// <summary>The znode cannot be deleted because it has children.</summary>
     NotEmpty = -111,
 
-    /// <summary>The session is gone for good.</summary>
+    /// <summary>The session has expired and cannot be resumed.</summary>
     SessionExpired = -112,
 
     /// <summary>The access control list is empty or malformed.</summary>
     InvalidAcl = -114,
 
-    /// <summary>An authentication was refused.</summary>
+    /// <summary>The server rejected the credentials.</summary>
     AuthFailed = -115,
 
-    /// <summary>The session has moved to another server; the connection is of no use any more.</summary>
+    /// <summary>The session has moved to another server, so this connection can no longer be used.</summary>
     SessionMoved = -118,
 
-    /// <summary>A write on a read-only server.</summary>
+    /// <summary>A write was sent to a read-only server.</summary>
     NotReadOnly = -119,
 
-    /// <summary>A local session that may not own ephemeral nodes.</summary>
+    /// <summary>A local session tried to create an ephemeral znode.</summary>
     EphemeralOnLocalSession = -120,
 
     /// <summary>The server holds no such watch for this connection.</summary>
     NoWatcher = -121,
 
-    /// <summary>Reconfiguration is switched off on the servers (<c>reconfigEnabled</c>).</summary>
+    /// <summary>Reconfiguration is disabled on the servers (<c>reconfigEnabled</c>).</summary>
     ReconfigDisabled = -123,
 
-    /// <summary>The server enforces SASL authentication and this connection has none.</summary>
+    /// <summary>The server requires SASL authentication, and this connection has not authenticated.</summary>
     SessionClosedRequireSaslAuth = -124,
 
     /// <summary>A hard quota would be exceeded.</summary>

@@ -2,16 +2,21 @@ using LockService.ZooKeeper.Session;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>What a server tells without a session: <c>srvr</c>, and the words in its <c>4lw.commands.whitelist</c>.</summary>
+/// <summary>
+/// ZooKeeper's four-letter admin commands, which need no session. A server accepts <c>srvr</c> and the commands in its
+/// <c>4lw.commands.whitelist</c>.
+/// </summary>
 public static class FourLetterWord
 {
-    /// <summary>Asks one server, on a connection of its own.</summary>
-    /// <param name="server">The server.</param>
-    /// <param name="word">The command.</param>
-    /// <param name="tls">Null for none.</param>
-    /// <param name="cancellation">Ends the attempt; nothing else limits its time.</param>
-    /// <returns>The first 64 KiB of the answer. A word that is not allowed is answered with a sentence that says so.</returns>
-    /// <exception cref="IOException">There was no answer, or none before the cancellation.</exception>
-    public static Task<string> AskAsync(ServerName server, string word, TlsOptions? tls, CancellationToken cancellation) =>
-        SessionlessRequest.SendAsync(server, word, tls, cancellation);
+    /// <summary>Sends a command to one server over a new connection and returns the response.</summary>
+    /// <param name="server">The server to query.</param>
+    /// <param name="word">The command, such as <c>srvr</c> or <c>mntr</c>.</param>
+    /// <param name="tls">The TLS settings, or null for a plaintext connection.</param>
+    /// <param name="cancellationToken">Cancels the request. There is no other timeout.</param>
+    /// <returns>
+    /// The first 64 KiB of the response. For a command that is not whitelisted, the server responds with a sentence that says so.
+    /// </returns>
+    /// <exception cref="IOException">The connection failed, or the request was cancelled.</exception>
+    public static Task<string> AskAsync(ServerName server, string word, TlsOptions? tls, CancellationToken cancellationToken) =>
+        SessionlessRequest.SendAsync(server, word, tls, cancellationToken);
 }

@@ -1,8 +1,9 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>A node's access control list together with the <see cref="ZooKeeper.Stat"/> of the same moment.</summary>
+/// <summary>A znode's ACL and its <see cref="ZooKeeper.Stat"/>, read atomically.</summary>
 /// <param name="Entries">
-/// The entries. Without <see cref="Permissions.Admin"/> the hashes of <c>digest</c> entries read as <c>x</c> (since 3.4.14 and 3.5.5).
+/// The ACL entries. Since 3.4.14 and 3.5.5, a caller without <see cref="Permissions.Admin"/> sees <c>x</c> instead of the hash in
+/// <c>digest</c> entries.
 /// </param>
-/// <param name="Stat">The node's state; <see cref="Stat.AclVersion"/> is the condition of setting another list.</param>
+/// <param name="Stat">The znode's stat. Pass its <see cref="Stat.AclVersion"/> to replace the ACL conditionally.</param>
 public sealed record NodeAcl(IReadOnlyList<Acl> Entries, Stat Stat);

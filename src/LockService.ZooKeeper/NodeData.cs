@@ -1,6 +1,6 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>A node's data together with the <see cref="ZooKeeper.Stat"/> of the same moment.</summary>
-/// <param name="Data">The data. A node created without data reads as empty.</param>
-/// <param name="Stat">The node's state as of the same read.</param>
+/// <summary>A znode's data and its <see cref="ZooKeeper.Stat"/>, read atomically.</summary>
+/// <param name="Data">The data. Empty if the znode was created with null data.</param>
+/// <param name="Stat">The znode's stat.</param>
 public sealed record NodeData(ReadOnlyMemory<byte> Data, Stat Stat);

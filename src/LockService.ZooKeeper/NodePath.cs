@@ -1,8 +1,8 @@
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// The rules for node paths. They are checked here because the server checks the paths of writes only: a read of "" answers with the
-/// root, and one of "/a/" says that the node is missing.
+/// Validates znode paths on the client. The server validates only the paths of writes: reading "" returns the root, and reading "/a/"
+/// reports a missing znode.
 /// </summary>
 public static class NodePath
 {
@@ -21,7 +21,7 @@ public static class NodePath
         }
     }
 
-    /// <summary>The largest TTL the server's encoding has room for is 2^40-1 ms.</summary>
+    /// <summary>Validates the TTL for the create mode and converts it to milliseconds. The server can encode at most 2^40-1 ms.</summary>
     internal static long TtlMilliseconds(CreateMode mode, TimeSpan ttl)
     {
         bool wanted = mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
@@ -31,7 +31,7 @@ public static class NodePath
             throw new ArgumentOutOfRangeException(
                 nameof(ttl),
                 ttl,
-                "A TTL of 1 ms to 2^40-1 ms goes with the TTL modes, and with no other."
+                "The TTL must be 1 ms to 2^40-1 ms for the TTL create modes, and zero for all other modes."
             );
         }
 
@@ -45,7 +45,7 @@ public static class NodePath
             return "it must start with '/'";
         }
 
-        // Most paths are printable ASCII without a segment that could be empty or dots. The processor finds that out for many characters at once.
+        // Fast path: vectorized searches accept the common case, printable ASCII with no empty segment and none that starts with a dot.
         if (
             !path.AsSpan().ContainsAnyExceptInRange(' ', '~')
             && !path.Contains("//", StringComparison.Ordinal)
@@ -76,7 +76,7 @@ public static class NodePath
                 return "it has an empty segment";
             }
 
-            // The number that the server appends turns "." into an ordinary name.
+            // A sequential path may end in "." or "..", because the server appends a number to it.
             if (segment is "." or ".." && !(last && sequential))
             {
                 return "it has a '.' or '..' segment";

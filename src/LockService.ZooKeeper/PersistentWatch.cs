@@ -3,28 +3,33 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>What a persistent watch sees. The values are the modes of the wire protocol.</summary>
+/// <summary>The changes that a persistent watch reports. The values are the addWatch modes of the wire protocol.</summary>
 public enum WatchScope
 {
-    /// <summary>The node: its creation, deletion and changes of its data, and creations and deletions among its children.</summary>
+    /// <summary>Creation, deletion and data changes of the znode, and changes to its list of children.</summary>
     Node = 0,
 
     /// <summary>
-    /// The node and everything below it: creations, deletions and changes of data, each reported for the node it happened to. Never
-    /// <see cref="WatchEventType.NodeChildrenChanged"/>, which the children's own creations and deletions make superfluous.
+    /// Creation, deletion and data changes of the znode and all its descendants, each reported with the affected path.
+    /// <see cref="WatchEventType.NodeChildrenChanged"/> is never reported, because each child's own event already conveys it.
     /// </summary>
     Subtree = 1,
 }
 
 /// <summary>
-/// A watch that stays until it is removed (ZooKeeper 3.6 and later): a stream of events, to be read with <c>await foreach</c> by one
-/// reader. Each change is reported once, in the order in which the changes happened.
+/// A watch that keeps reporting events until it is removed (ZooKeeper 3.6 and later). Read it with <c>await foreach</c> from a single
+/// consumer. Each change is reported once, in order.
 /// </summary>
 /// <remarks>
-/// After a reconnect the client registers it again, but the server never tells what happened meanwhile. Nor is the buffer without end:
-/// when it overflows, its events are dropped. Both appear in the stream as <see cref="WatchEventType.Gap"/>: whoever derives a state from
-/// the events reads it anew then. What is read after the gap was seen is at least as new as the first event behind it.
-/// <para>The stream ends with <see cref="WatchEventType.SessionEnded"/> when the session does, and without it after <see cref="Dispose"/>.</para>
+/// <para>
+/// Events can be lost in two ways: the server does not replay changes made while the client was disconnected, and the buffer is discarded
+/// when it overflows. In both cases the stream contains a <see cref="WatchEventType.Gap"/>, and a consumer that derives state from the
+/// events must re-read that state. No event is lost between that read and the events that follow the gap.
+/// </para>
+/// <para>
+/// When the session ends, the last event is <see cref="WatchEventType.SessionEnded"/>. After <see cref="Dispose"/> the stream ends without
+/// that event.
+/// </para>
 /// </remarks>
 public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
 {
@@ -47,46 +52,50 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
         _events = Channel.CreateBounded<WatchEvent>(new BoundedChannelOptions(bufferSize) { SingleWriter = true });
     }
 
-    /// <summary>The watched path, as the client sees it.</summary>
+    /// <summary>The watched path, without the chroot.</summary>
     public string Path { get; }
 
-    /// <summary>What it sees.</summary>
+    /// <summary>Whether the watch covers one znode or its whole subtree.</summary>
     public WatchScope Scope { get; }
 
-    /// <summary>Whether the server has confirmed it; written and read by the session's thread alone.</summary>
+    /// <summary>Whether the server has confirmed the watch. Accessed only by the session thread.</summary>
     internal bool IsActive { get; set; }
 
-    /// <summary>Reads events as they come. An event goes to one reader only.</summary>
+    /// <summary>Reads events as they arrive. Each event is delivered to only one enumerator.</summary>
     public IAsyncEnumerator<WatchEvent> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
         _events.Reader.ReadAllAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
 
     /// <summary>
-    /// Ends the stream and, if no other watch of this client needs it, takes the watch from the server too. The stream has ended even if
-    /// this fails or is cancelled; at worst the server goes on to report what nobody hears, until the connection ends.
+    /// Ends the stream, and removes the watch from the server unless another watch of this client shares the registration. The stream ends
+    /// even if the request fails or is cancelled; the server then keeps sending events, which the client ignores, until the connection
+    /// closes.
     /// </summary>
-    /// <exception cref="ZooKeeperException">As for any request; there is no need to try again.</exception>
-    public Task RemoveAsync(CancellationToken cancellation = default)
+    /// <exception cref="ZooKeeperException">The request failed. There is no need to retry it.</exception>
+    public Task RemoveAsync(CancellationToken cancellationToken = default)
     {
         _events.Writer.TryComplete();
-        return _remove(this, cancellation);
+        return _remove(this, cancellationToken);
     }
 
-    /// <summary>As <see cref="RemoveAsync"/>, without waiting for the server, which may be away: its side ends with the connection at the latest.</summary>
+    /// <summary>
+    /// Like <see cref="RemoveAsync"/>, but does not wait for the server, which may be unreachable. The server drops the watch when the
+    /// connection closes at the latest.
+    /// </summary>
     public void Dispose() => _ = RemoveQuietlyAsync();
 
-    /// <summary>Called by the session's thread alone, which must never wait for a reader.</summary>
+    /// <summary>Adds an event to the stream. Called only by the session thread, so it must never block on a slow consumer.</summary>
     internal void Report(WatchEventType type, string serverPath)
     {
         if (!_events.Writer.TryWrite(new WatchEvent(type, _chroot.Strip(serverPath))))
         {
-            // What the full buffer holds is outdated by the new look that the gap demands.
+            // The buffer is full. The consumer re-reads its state after a gap, so the buffered events can be discarded.
             while (_events.Reader.TryRead(out _)) { }
 
             ReportGap();
         }
     }
 
-    /// <summary>Tells the owner to look again. A full buffer becomes nothing but the gap.</summary>
+    /// <summary>Reports that events may have been lost, so that the consumer re-reads its state.</summary>
     internal void ReportGap() => Report(WatchEventType.Gap);
 
     /// <summary>Ends the stream because the session has ended.</summary>
@@ -103,8 +112,8 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
         var report = new WatchEvent(type, Path);
         while (!_events.Writer.TryWrite(report))
         {
-            // Makes room. Where there is nothing to be taken out the reader was faster, and there is room now, as nobody else writes; unless the
-            // stream was completed, which has none ever again.
+            // Drop the oldest event to free a slot. If the buffer is already empty, either the consumer has drained it and one more write
+            // succeeds (this thread is the only writer), or the channel is completed and no write ever will.
             if (!_events.Reader.TryRead(out _))
             {
                 _events.Writer.TryWrite(report);

@@ -1,8 +1,8 @@
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// Builds a <c>multiRead</c>: many reads in one round trip. No snapshot: the reads are made one after the other, and changes may happen
-/// between them. Not thread-safe; may be sent more than once.
+/// Builds a <c>multiRead</c>, which performs many reads in one round trip. It is not a snapshot: writes can happen between the reads. A
+/// batch is not thread-safe, and can be sent more than once.
 /// </summary>
 public sealed class ReadBatch
 {
@@ -11,10 +11,12 @@ public sealed class ReadBatch
     /// <summary>Number of reads added so far.</summary>
     public int Count => Parts.Count;
 
-    /// <summary>Adds reading a node's data.</summary>
+    /// <summary>Adds a read of a znode's data.</summary>
     public ReadBatch GetData(string path) => Add(path, ofChildren: false);
 
-    /// <summary>Adds listing a node's children. Other than <see cref="ZooKeeperClient.GetChildrenAsync"/> it does not tell the parent's state.</summary>
+    /// <summary>
+    /// Adds a read of a znode's children. Unlike <see cref="ZooKeeperClient.GetChildrenAsync"/>, it does not return the parent's stat.
+    /// </summary>
     public ReadBatch GetChildren(string path) => Add(path, ofChildren: true);
 
     private ReadBatch Add(string path, bool ofChildren)
@@ -25,29 +27,29 @@ public sealed class ReadBatch
     }
 }
 
-/// <summary>The results of a <see cref="ReadBatch"/>, in the order of its reads. Each read succeeds or fails by itself.</summary>
+/// <summary>The results of a <see cref="ReadBatch"/>, in the order of its reads. Each read succeeds or fails independently.</summary>
 public sealed class ReadBatchResult
 {
     private readonly IReadOnlyList<ReadPartResult> _parts;
 
     internal ReadBatchResult(IReadOnlyList<ReadPartResult> parts) => _parts = parts;
 
-    /// <summary>Number of results: that of the reads.</summary>
+    /// <summary>The number of results, one per read.</summary>
     public int Count => _parts.Count;
 
     /// <summary>The error of one read; <see cref="ErrorCode.Ok"/> if it succeeded.</summary>
     public ErrorCode Error(int index) => _parts[index].Error;
 
-    /// <summary>What a <see cref="ReadBatch.GetData"/> read.</summary>
-    /// <returns>The data and its state, or null if there is no such node.</returns>
-    /// <exception cref="RequestRefusedException">This read failed: <see cref="ErrorCode.NoAuth"/>, for one.</exception>
-    /// <exception cref="InvalidOperationException">This read was not of data.</exception>
+    /// <summary>Returns the result of the <see cref="ReadBatch.GetData"/> read at <paramref name="index"/>.</summary>
+    /// <returns>The data and stat, or null if the znode does not exist.</returns>
+    /// <exception cref="RequestRejectedException">This read failed, for example with <see cref="ErrorCode.NoAuth"/>.</exception>
+    /// <exception cref="InvalidOperationException">The read at this index was a <see cref="ReadBatch.GetChildren"/>.</exception>
     public NodeData? Data(int index) => Succeeded(index, ofChildren: false).Data;
 
-    /// <summary>What a <see cref="ReadBatch.GetChildren"/> read.</summary>
-    /// <returns>Bare names in no particular order, or null if there is no such node.</returns>
-    /// <exception cref="RequestRefusedException">This read failed: <see cref="ErrorCode.NoAuth"/>, for one.</exception>
-    /// <exception cref="InvalidOperationException">This read was not of children.</exception>
+    /// <summary>Returns the result of the <see cref="ReadBatch.GetChildren"/> read at <paramref name="index"/>.</summary>
+    /// <returns>The children's names in no particular order, or null if the znode does not exist.</returns>
+    /// <exception cref="RequestRejectedException">This read failed, for example with <see cref="ErrorCode.NoAuth"/>.</exception>
+    /// <exception cref="InvalidOperationException">The read at this index was a <see cref="ReadBatch.GetData"/>.</exception>
     public IReadOnlyList<string>? Children(int index) => Succeeded(index, ofChildren: true).Children;
 
     private ReadPartResult Succeeded(int index, bool ofChildren)
@@ -60,7 +62,7 @@ public sealed class ReadBatchResult
 
         return result.Error is ErrorCode.Ok or ErrorCode.NoNode
             ? result
-            : throw new RequestRefusedException(result.Error, result.Part.Path);
+            : throw new RequestRejectedException(result.Error, result.Part.Path);
     }
 }
 

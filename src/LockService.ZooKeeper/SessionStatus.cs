@@ -2,37 +2,40 @@ using System.Net;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>The phases of a session's life.</summary>
+/// <summary>The states of a session.</summary>
 public enum SessionState
 {
-    /// <summary>Not connected: before the first connection, or between two connections of one session. Requests wait.</summary>
+    /// <summary>Waiting for the first connection, or reconnecting. Requests are queued.</summary>
     Connecting,
 
     /// <summary>Connected to a server that accepts writes.</summary>
     Connected,
 
-    /// <summary>Over for good. Ephemeral nodes and watches are gone; every further request is refused locally.</summary>
+    /// <summary>
+    /// The session has ended permanently. Its watches are gone, the server deletes its ephemeral znodes, and new requests fail without
+    /// being sent.
+    /// </summary>
     Ended,
 }
 
 /// <summary>Why a session ended.</summary>
 public enum SessionEnd
 {
-    /// <summary>This process closed it.</summary>
+    /// <summary>The client was disposed.</summary>
     Closed,
 
-    /// <summary>A server said that it no longer exists. Nothing it sent earlier can still take effect.</summary>
+    /// <summary>A server reported that the session has expired. No request sent on it can take effect any more.</summary>
     Expired,
 
     /// <summary>
-    /// Credentials or an enforced authentication were refused. Final: the client never goes on as nobody.
+    /// The server rejected the credentials, or requires authentication that the client lacks. The client never continues unauthenticated.
     /// </summary>
     AuthenticationFailed,
 }
 
 /// <summary>
-/// One moment of a session's life, linked to the next: a reader that keeps following <see cref="Next"/> misses no change, however
-/// slow it is, and runs on its own task, never on the session's.
+/// An immutable snapshot of a session's state, linked to its successor. A consumer that follows <see cref="Next"/> sees every change,
+/// however slow it is, and never runs on the session thread.
 /// </summary>
 public sealed class SessionStatus
 {
@@ -46,28 +49,28 @@ public sealed class SessionStatus
         Since = since;
     }
 
-    /// <summary>The phase.</summary>
+    /// <summary>The session's state.</summary>
     public SessionState State { get; }
 
-    /// <summary>The server in use while connected.</summary>
+    /// <summary>The connected server, or null while not connected.</summary>
     public EndPoint? Server { get; }
 
-    /// <summary>Why the session ended, once it has.</summary>
+    /// <summary>Why the session ended, or null if it has not.</summary>
     public SessionEnd? End { get; }
 
     /// <summary>
-    /// When the phase began, as a timestamp of the client's clock. A loss of the connection counts from the oldest request or ping that it
-    /// left without an answer: servers fall silent up to two thirds of the session timeout before that is noticed.
+    /// When this state began, as a timestamp of the client's clock. A disconnection is dated from the oldest request or ping that got no
+    /// reply, because it can take two thirds of the session timeout to notice a silent server.
     /// </summary>
     public long Since { get; }
 
     /// <summary>
-    /// While connecting, why the last connection broke or could not be made, such as a certificate that is not accepted; after the end of
-    /// the session, what led to it if that was a failure. For people: the text may change.
+    /// While connecting, why the last connection or attempt failed, for example an untrusted certificate. After the session has ended, the
+    /// failure that ended it, if any. The text is meant for people and may change.
     /// </summary>
     public string? Failure { get; internal init; }
 
-    /// <summary>Completes with the status that follows this one; never completes for a session that has ended.</summary>
+    /// <summary>Completes with the next status. Never completes once the session has ended.</summary>
     public Task<SessionStatus> Next => _next.Task;
 
     internal void Follow(SessionStatus next) => _next.TrySetResult(next);

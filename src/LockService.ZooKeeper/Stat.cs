@@ -1,17 +1,21 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>What ZooKeeper knows of a node besides its data, as of the moment of the reply that carried it.</summary>
-/// <param name="CreatedZxid">The transaction that created the node (czxid). Never reused, and it grows from one creation to the next.</param>
-/// <param name="ModifiedZxid">The transaction that last changed the data (mzxid).</param>
-/// <param name="CreatedAt">Leader's wall clock at creation, milliseconds since 1970. For people; not monotonic.</param>
-/// <param name="ModifiedAt">Leader's wall clock at the last change of the data, milliseconds since 1970. For people; not monotonic.</param>
-/// <param name="Version">Count of data changes, starting at 0; the condition of <c>setData</c> and <c>delete</c>.</param>
+/// <summary>A znode's metadata at the time of the reply.</summary>
+/// <param name="CreatedZxid">
+/// The zxid of the transaction that created the znode (czxid). It is higher each time the znode is re-created.
+/// </param>
+/// <param name="ModifiedZxid">The zxid of the transaction that last changed the data (mzxid).</param>
+/// <param name="CreatedAt">The leader's wall-clock time at creation, in Unix milliseconds. Not monotonic.</param>
+/// <param name="ModifiedAt">The leader's wall-clock time at the last data change, in Unix milliseconds. Not monotonic.</param>
+/// <param name="Version">
+/// The number of data changes, starting at 0. Conditional <c>setData</c> and <c>delete</c> compare against it.
+/// </param>
 /// <param name="ChildVersion">Count of creations and deletions of children (cversion).</param>
 /// <param name="AclVersion">Count of ACL changes (aversion).</param>
-/// <param name="EphemeralOwner">The owning session's id of an ephemeral node; 0 for every other kind.</param>
+/// <param name="EphemeralOwner">The id of the session that owns an ephemeral znode, or 0 for other znodes.</param>
 /// <param name="DataLength">Length of the data in bytes.</param>
 /// <param name="ChildCount">Number of children.</param>
-/// <param name="ChildrenZxid">The transaction that last created or deleted a child (pzxid).</param>
+/// <param name="ChildrenZxid">The zxid of the transaction that last created or deleted a child (pzxid).</param>
 public readonly record struct Stat(
     long CreatedZxid,
     long ModifiedZxid,

@@ -4,14 +4,14 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// The certificates for one connection. Files are read anew for each, so that a certificate that was replaced is in use from the next connection on; files
-/// that are being replaced just then, and do not fit each other, fail that attempt only. Disposing releases what was read from files.
+/// The certificates for one connection. The files are re-read for every connection, so rotated certificates take effect on the next one. If
+/// a rotation is in progress and the certificate and key do not match, only that attempt fails.
 /// </summary>
 internal sealed class TlsMaterial : IDisposable
 {
     private readonly List<X509Certificate2> _read = [];
 
-    /// <exception cref="IOException">A file cannot be used; the message names it.</exception>
+    /// <exception cref="IOException">A file is missing or invalid. The message names the file.</exception>
     internal TlsMaterial(TlsOptions options)
     {
         try
@@ -26,7 +26,7 @@ internal sealed class TlsMaterial : IDisposable
                 return;
             }
 
-            // The first one is ours, the others lead from it to an authority.
+            // The first certificate in the file is the client's own; the rest are intermediates.
             Intermediates = [.. ReadAll(certificates).Skip(1)];
             Own = Reading(options.ClientKeyFile ?? certificates, key => X509Certificate2.CreateFromPemFile(certificates, key));
             _read.Add(Own);
@@ -38,13 +38,13 @@ internal sealed class TlsMaterial : IDisposable
         }
     }
 
-    /// <summary>Whom to trust; null for whom the operating system trusts.</summary>
+    /// <summary>The trusted certificate authorities, or null to use the operating system's trust store.</summary>
     internal X509Certificate2[]? Authorities { get; }
 
-    /// <summary>The client's certificate with its key, if it has one.</summary>
+    /// <summary>The client certificate with its private key, or null.</summary>
     internal X509Certificate2? Own { get; }
 
-    /// <summary>What to send with the client's certificate.</summary>
+    /// <summary>The intermediate certificates to send with the client certificate.</summary>
     internal X509Certificate2Collection Intermediates { get; } = [];
 
     public void Dispose() => _read.ForEach(certificate => certificate.Dispose());

@@ -4,61 +4,61 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// How connections are encrypted. A server's certificate chain and its name are always verified: there is no switch that accepts
-/// everything, and a server that does not speak TLS is never spoken to in clear.
+/// TLS settings. The server's certificate chain and host name are always verified; verification cannot be disabled, and the client never
+/// falls back to plaintext.
 /// </summary>
 public sealed record TlsOptions
 {
     /// <summary>
-    /// The certificate authorities, with intermediate ones if servers do not send them, one of which must have signed a server's
-    /// certificate; then no others are trusted. Default: those the operating system trusts.
+    /// The only certificate authorities to trust. Include intermediate certificates if the servers do not send them. Default: the operating
+    /// system's trust store.
     /// </summary>
     public IReadOnlyList<X509Certificate2>? CertificateAuthorities { get; init; }
 
     /// <summary>
-    /// Instead of <see cref="CertificateAuthorities"/>: a file with their certificates in PEM. Default: none. It is read anew for each
-    /// connection, so that it can be replaced while the client is in use.
+    /// A PEM file of trusted certificate authorities, as an alternative to <see cref="CertificateAuthorities"/>. Default: none. The file is
+    /// re-read for every connection, so it can be replaced at run time.
     /// </summary>
     public string? AuthorityFile { get; init; }
 
     /// <summary>
-    /// The certificate, with its private key, by which servers know this client (scheme <c>x509</c> in access control lists). Default:
-    /// none, which servers refuse unless they are set to <c>ssl.clientAuth=none</c> or <c>want</c>. The caller disposes of it, after the
+    /// The client certificate with its private key, which identifies this client in the <c>x509</c> ACL scheme. Default: none, which
+    /// servers accept only with <c>ssl.clientAuth=none</c> or <c>want</c>. The caller disposes of the certificate after disposing of the
     /// client.
     /// </summary>
     public X509Certificate2? ClientCertificate { get; init; }
 
     /// <summary>
-    /// Instead of <see cref="ClientCertificate"/>: a file with it in PEM, followed by intermediate certificates if there are any. Default:
-    /// none. It is read anew for each connection: one that replaces it is in use from the next connection on, and the session
-    /// goes on. While it and <see cref="ClientKeyFile"/> do not fit each other, or cannot be read, attempts to connect fail.
+    /// A PEM file with the client certificate followed by any intermediates, as an alternative to <see cref="ClientCertificate"/>. Default:
+    /// none. The file is re-read for every connection, so it can be rotated without ending the session. Connection attempts fail while it
+    /// is unreadable or does not match <see cref="ClientKeyFile"/>.
     /// </summary>
     public string? ClientCertificateFile { get; init; }
 
-    /// <summary>The file with the unencrypted private key in PEM. Default: <see cref="ClientCertificateFile"/>, which then has both.</summary>
+    /// <summary>A PEM file with the unencrypted private key. Default: the key is read from <see cref="ClientCertificateFile"/>.</summary>
     public string? ClientKeyFile { get; init; }
 
     /// <summary>
-    /// The name that the certificates of all servers must be issued to. Default: for each server the name or address that the connect
-    /// string has for it.
+    /// The host name that every server's certificate must match. Default: each server's name or address in the connect string.
     /// </summary>
     public string? ServerName { get; init; }
 
     /// <summary>
-    /// The versions of TLS to offer. Default: 1.2 and 1.3, and nothing older is possible. ZooKeeper itself speaks 1.3 from 3.9.2 on.
+    /// The TLS versions to offer. Default: 1.2 and 1.3; older versions are not allowed. ZooKeeper supports 1.3 since 3.9.2.
     /// </summary>
     public SslProtocols Protocols { get; init; } = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>
-    /// Whether revocation lists are consulted. Default: no. Fetching a list that does not come delays the connection by seconds, during
-    /// which the session is running out.
+    /// Whether to check certificate revocation. Default: no check. An unreachable revocation list delays a reconnect by seconds, during
+    /// which the session may expire.
     /// </summary>
     public X509RevocationMode Revocation { get; init; } = X509RevocationMode.NoCheck;
 
     /// <summary>
-    /// Reads the files once, to tell mistakes at start; the client itself goes on trying, since files can be replaced at any time.
+    /// Reads the certificate files once, to report configuration errors at start-up. The client itself keeps retrying, because the files
+    /// can be replaced at any time.
     /// </summary>
-    /// <exception cref="IOException">A file cannot be used; the message says which and why.</exception>
+    /// <exception cref="IOException">A file is missing or invalid. The message names the file and the reason.</exception>
     public void CheckFiles()
     {
         using var material = new TlsMaterial(this);
@@ -84,16 +84,12 @@ public sealed record TlsOptions
 
         if (ClientKeyFile is not null && ClientCertificateFile is null)
         {
-            throw new ArgumentException($"A key without {nameof(ClientCertificateFile)} is of no use.", nameof(ClientKeyFile));
+            throw new ArgumentException($"A key file requires {nameof(ClientCertificateFile)}.", nameof(ClientKeyFile));
         }
 
         if (Protocols == SslProtocols.None || (Protocols & ~(SslProtocols.Tls12 | SslProtocols.Tls13)) != 0)
         {
-            throw new ArgumentOutOfRangeException(
-                nameof(Protocols),
-                Protocols,
-                "Only TLS 1.2 and TLS 1.3 are possible, and one of them must be."
-            );
+            throw new ArgumentOutOfRangeException(nameof(Protocols), Protocols, "Protocols must be TLS 1.2, TLS 1.3 or both.");
         }
 
         if (CertificateAuthorities is { Count: 0 })

@@ -1,20 +1,23 @@
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// Builds a <c>multi</c>: operations that all happen, in order and at one zxid, or none of which does. Parts see the effects of earlier
-/// parts. Not thread-safe; may be committed more than once (each commit is a transaction of its own).
+/// Builds a <c>multi</c>: a list of operations that are applied atomically, in order, with one zxid. Each operation sees the effects of the
+/// earlier ones. A transaction is not thread-safe. It can be committed more than once, and each commit is a separate <c>multi</c>.
 /// </summary>
 public sealed class Transaction
 {
     internal List<TransactionPart> Parts { get; } = [];
 
-    /// <summary>Bytes of data in all operations together.</summary>
+    /// <summary>The total size of the znode data in all operations, in bytes.</summary>
     internal long DataLength { get; private set; }
 
     /// <summary>Number of operations added so far.</summary>
     public int Count => Parts.Count;
 
-    /// <summary>The parts, with the list for nodes that were given none: those have <see cref="Acl.Open"/> itself, never a copy of it.</summary>
+    /// <summary>
+    /// Returns the operations, with <paramref name="newNodeAcl"/> substituted in every create that specified no ACL. Such creates are
+    /// recognized by reference equality with <see cref="Acl.Open"/>; an explicit ACL is always a copy.
+    /// </summary>
     internal TransactionPart[] PartsWith(IReadOnlyList<Acl> newNodeAcl) =>
         ReferenceEquals(newNodeAcl, Acl.Open)
             ? [.. Parts]
@@ -25,7 +28,7 @@ public sealed class Transaction
                 ),
             ];
 
-    /// <summary>Adds the creation of a node. See <see cref="ZooKeeperClient.CreateAsync"/> for the parameters.</summary>
+    /// <summary>Adds an operation that creates a znode. See <see cref="ZooKeeperClient.CreateAsync"/> for the parameters.</summary>
     public Transaction Create(
         string path,
         ReadOnlyMemory<byte> data,
@@ -40,7 +43,7 @@ public sealed class Transaction
         return this;
     }
 
-    /// <summary>Adds the deletion of a node.</summary>
+    /// <summary>Adds an operation that deletes a znode.</summary>
     /// <param name="path">An absolute path.</param>
     /// <param name="version">The expected version; -1 for any.</param>
     public Transaction Delete(string path, int version = -1)
@@ -50,7 +53,7 @@ public sealed class Transaction
         return this;
     }
 
-    /// <summary>Adds setting a node's data.</summary>
+    /// <summary>Adds an operation that sets a znode's data.</summary>
     /// <param name="path">An absolute path.</param>
     /// <param name="data">The new data.</param>
     /// <param name="version">The expected version; -1 for any.</param>
@@ -62,7 +65,7 @@ public sealed class Transaction
         return this;
     }
 
-    /// <summary>Adds the condition that a node exists and has the expected version.</summary>
+    /// <summary>Adds a check that a znode exists and has the expected version.</summary>
     /// <param name="path">An absolute path.</param>
     /// <param name="version">The expected version; -1 for any.</param>
     public Transaction Check(string path, int version)

@@ -1,11 +1,11 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>What one operation of a committed transaction gave.</summary>
-/// <param name="Path">The created node's path, for a creation; null otherwise.</param>
-/// <param name="Stat">The node's state, for setting data, and for a creation where the server tells it; null otherwise.</param>
+/// <summary>The result of one operation in a committed transaction.</summary>
+/// <param name="Path">The path of the created znode, or null if the operation was not a create.</param>
+/// <param name="Stat">The znode's stat after a <c>setData</c>, or after a create on servers that return it; otherwise null.</param>
 public readonly record struct TransactionPartResult(string? Path, Stat? Stat);
 
-/// <summary>What the server said to a transaction: committed as a whole, or refused as a whole.</summary>
+/// <summary>The result of a transaction, which is either committed or rejected as a whole.</summary>
 public sealed class TransactionResult
 {
     internal TransactionResult(IReadOnlyList<TransactionPartResult> parts, ErrorCode error, int failedIndex)
@@ -18,7 +18,7 @@ public sealed class TransactionResult
     /// <summary>True if all operations took effect; false if none did.</summary>
     public bool Committed => Error == ErrorCode.Ok;
 
-    /// <summary>The results of the operations, in order; empty if the transaction was refused.</summary>
+    /// <summary>The operations' results, in order. Empty if the transaction was rejected.</summary>
     public IReadOnlyList<TransactionPartResult> Parts { get; }
 
     /// <summary>The error of the operation that failed; <see cref="ErrorCode.Ok"/> if committed.</summary>

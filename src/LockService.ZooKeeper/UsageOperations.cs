@@ -4,29 +4,36 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>
-/// How much there is below a node. ZooKeeper's servers keep such sums for quotas: of everything below each node that has limits under
-/// <c>/zookeeper/quota</c>. Limits of -1 restrict nothing, and reading the sums costs no more than reading a small node.
-/// </summary>
+/// <summary>Measures the size of a subtree using ZooKeeper's quota statistics.</summary>
+/// <remarks>
+/// Servers maintain a znode count and a byte count for every subtree that has a quota under <c>/zookeeper/quota</c>. A quota of -1 enforces
+/// nothing but still enables the statistics, which are as cheap to read as any small znode.
+/// </remarks>
 public static class UsageOperations
 {
     private const string Quotas = "/zookeeper/quota";
     private const string Limits = "zookeeper_limits";
     private const string Sums = "zookeeper_stats";
 
-    /// <summary>These paths are the same for every client, whatever its chroot.</summary>
+    /// <summary>Quota paths are absolute: the client's chroot does not apply to them.</summary>
     private static readonly Chroot s_none = new("");
 
-    /// <summary>Has the servers count what is below a node, unless they do already. They look at all of it once.</summary>
-    /// <param name="client">The session.</param>
-    /// <param name="path">The node; it need not exist.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>. After an unknown outcome, call again.</param>
+    /// <summary>Enables usage statistics for a subtree, unless they are already enabled. The servers scan the subtree once.</summary>
+    /// <param name="client">The client that sends the request.</param>
+    /// <param name="path">The root of the subtree. It need not exist.</param>
+    /// <param name="cancellationToken">Stops waiting for the reply. The call is idempotent, so retry it after an unknown outcome.</param>
     /// <returns>
-    /// What <see cref="GetUsageAsync"/> takes. Each node counts for the nearest limits only. So if a node further up has limits, which somebody set,
-    /// none are added, and the sums are of everything below that one.
+    /// The path of the statistics znode, for <see cref="GetUsageAsync"/>. ZooKeeper counts a znode only towards its nearest quota. So if an
+    /// ancestor already has a quota, no new one is added, and the statistics cover the ancestor's whole subtree.
     /// </returns>
-    /// <exception cref="RequestRefusedException"><see cref="ErrorCode.NoAuth"/>, and others.</exception>
-    public static async Task<string> CountUsageAsync(this ZooKeeperClient client, string path, CancellationToken cancellation = default)
+    /// <exception cref="RequestRejectedException">
+    /// The server rejected a request, for example with <see cref="ErrorCode.NoAuth"/>.
+    /// </exception>
+    public static async Task<string> CountUsageAsync(
+        this ZooKeeperClient client,
+        string path,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         NodePath.ThrowIfInvalid(path);
@@ -36,40 +43,50 @@ public static class UsageOperations
         {
             quota = $"{quota}/{name}";
             string limits = $"{quota}/{Limits}";
-            if (await client.Send<ExistsMessage, Stat?>(new ExistsMessage(limits), limits, cancellation).ConfigureAwait(false) is not null)
+            if (
+                await client.Send<ExistsMessage, Stat?>(new ExistsMessage(limits), limits, cancellationToken).ConfigureAwait(false)
+                is not null
+            )
             {
                 return $"{quota}/{Sums}";
             }
 
-            // What lies above the node may be shared with other users.
-            await CreateAsync(client, quota, quota == Quotas + counted ? client.NewNodeAcl : Acl.Open, cancellation).ConfigureAwait(false);
+            // Ancestors in the quota tree get the open ACL, because other applications may share them.
+            await CreateAsync(client, quota, quota == Quotas + counted ? client.NewNodeAcl : Acl.Open, cancellationToken)
+                .ConfigureAwait(false);
         }
 
-        // Together: a server that has the limits and not the sums complains of every change.
+        // Create both in one transaction: a server that finds the limits without the statistics logs an error for every write.
         var both = new Transaction();
         both.Create($"{quota}/{Sums}", default, CreateMode.Persistent)
             .Create($"{quota}/{Limits}", "count=-1,bytes=-1"u8.ToArray(), CreateMode.Persistent);
         TransactionResult result = await client
-            .Send<MultiMessage, TransactionResult>(new MultiMessage(s_none, both.PartsWith(client.NewNodeAcl)), quota, cancellation)
+            .Send<MultiMessage, TransactionResult>(new MultiMessage(s_none, both.PartsWith(client.NewNodeAcl)), quota, cancellationToken)
             .ConfigureAwait(false);
         return result.Committed || result.Error == ErrorCode.NodeExists
             ? $"{quota}/{Sums}"
-            : throw new RequestRefusedException(result.Error, quota);
+            : throw new RequestRejectedException(result.Error, quota);
     }
 
-    /// <summary>Reads the sums, as the server in use knows them.</summary>
-    /// <param name="client">The session.</param>
-    /// <param name="sums">What <see cref="CountUsageAsync"/> returned.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>.</param>
-    /// <returns>Null if they are not kept any more.</returns>
-    public static async Task<NodeUsage?> GetUsageAsync(this ZooKeeperClient client, string sums, CancellationToken cancellation = default)
+    /// <summary>Reads a subtree's usage statistics from the connected server.</summary>
+    /// <param name="client">The client that sends the request.</param>
+    /// <param name="sums">The path returned by <see cref="CountUsageAsync"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on <see cref="ZooKeeperClient"/>.</param>
+    /// <returns>The usage, or null if the statistics znode no longer exists.</returns>
+    public static async Task<NodeUsage?> GetUsageAsync(
+        this ZooKeeperClient client,
+        string sums,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
-        NodeData? node = await client.Send<GetDataMessage, NodeData?>(new GetDataMessage(sums), sums, cancellation).ConfigureAwait(false);
+        NodeData? node = await client
+            .Send<GetDataMessage, NodeData?>(new GetDataMessage(sums), sums, cancellationToken)
+            .ConfigureAwait(false);
         return node is null ? null : Parse(Encoding.ASCII.GetString(node.Data.Span));
     }
 
-    // count=12,bytes=345, and from 3.7 on perhaps more behind it
+    // The format is "count=12,bytes=345". Servers since 3.7 may append further fields.
     private static NodeUsage? Parse(string text)
     {
         string[] words = text.Split(',', ';', '=');
@@ -81,7 +98,7 @@ public static class UsageOperations
             : null;
     }
 
-    private static async Task CreateAsync(ZooKeeperClient client, string path, IReadOnlyList<Acl> acl, CancellationToken cancellation)
+    private static async Task CreateAsync(ZooKeeperClient client, string path, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
         try
         {
@@ -89,18 +106,18 @@ public static class UsageOperations
                 .Send<CreateMessage, CreatedNode>(
                     new CreateMessage(s_none, path, default, CreateMode.Persistent, acl, 0),
                     path,
-                    cancellation
+                    cancellationToken
                 )
                 .ConfigureAwait(false);
         }
-        catch (RequestRefusedException e) when (e.Code == ErrorCode.NodeExists)
+        catch (RequestRejectedException e) when (e.Code == ErrorCode.NodeExists)
         {
-            // By another client.
+            // Another client or an earlier call created the znode.
         }
     }
 }
 
-/// <summary>What there is below a node, itself included.</summary>
-/// <param name="Nodes">How many nodes.</param>
-/// <param name="Bytes">The bytes of their data, without their paths.</param>
+/// <summary>The size of a subtree, including its root.</summary>
+/// <param name="Nodes">The number of znodes.</param>
+/// <param name="Bytes">The total size of their data, excluding paths.</param>
 public readonly record struct NodeUsage(long Nodes, long Bytes);

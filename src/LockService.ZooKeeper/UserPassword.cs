@@ -4,49 +4,55 @@ using System.Text;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>A user and a password. Never prints the password.</summary>
+/// <summary>A user name and password. <see cref="ToString"/> never includes the password.</summary>
 public sealed class UserPassword
 {
     private readonly string _password;
 
-    /// <summary>Makes a pair.</summary>
-    /// <param name="user">Printable ASCII without a colon, at least one character.</param>
-    /// <param name="password">Printable ASCII, at least one character: servers decode others by the settings of their machine.</param>
-    /// <exception cref="ArgumentException">Other characters.</exception>
+    /// <summary>Validates and stores the credentials.</summary>
+    /// <param name="user">Non-empty printable ASCII without a colon.</param>
+    /// <param name="password">
+    /// Non-empty printable ASCII. Servers would decode other characters with their platform's default charset.
+    /// </param>
+    /// <exception cref="ArgumentException">A value is empty or contains other characters.</exception>
     public UserPassword(string user, string password)
     {
         ArgumentException.ThrowIfNullOrEmpty(user);
         ArgumentException.ThrowIfNullOrEmpty(password);
         if (user.Contains(':', StringComparison.Ordinal) || !IsPrintableAscii(user))
         {
-            throw new ArgumentException("A user name is printable ASCII without a colon.", nameof(user));
+            throw new ArgumentException("The user name must be printable ASCII without a colon.", nameof(user));
         }
 
         if (!IsPrintableAscii(password))
         {
-            throw new ArgumentException("A password is printable ASCII.", nameof(password));
+            throw new ArgumentException("The password must be printable ASCII.", nameof(password));
         }
 
         User = user;
         _password = password;
     }
 
-    /// <summary>The user.</summary>
+    /// <summary>The user name.</summary>
     public string User { get; }
 
     /// <summary>
-    /// The id of this pair in an access control entry of the scheme <c>digest</c>: <c>user:base64(SHA1("user:password"))</c>. Whoever may
-    /// read the list can try to guess the password from it.
+    /// The id of these credentials in a <c>digest</c> ACL entry: <c>user:base64(SHA1("user:password"))</c>. A client that can read the ACL
+    /// can attempt to brute-force the password from it.
     /// </summary>
-    [SuppressMessage("Security", "CA5350:Do Not Use Weak Cryptographic Algorithms", Justification = "ZooKeeper's scheme demands it.")]
+    [SuppressMessage(
+        "Security",
+        "CA5350:Do Not Use Weak Cryptographic Algorithms",
+        Justification = "ZooKeeper's digest scheme requires SHA-1."
+    )]
     public string DigestId => $"{User}:{Convert.ToBase64String(SHA1.HashData(ToBytes()))}";
 
     internal string Password => _password;
 
-    /// <summary>The user only.</summary>
+    /// <summary>Returns the user name without the password.</summary>
     public override string ToString() => User;
 
-    /// <summary>As the scheme <c>digest</c> sends it.</summary>
+    /// <summary>Encodes the credentials as <c>user:password</c>, for a <c>digest</c> auth packet.</summary>
     internal byte[] ToBytes() => Encoding.ASCII.GetBytes($"{User}:{_password}");
 
     private static bool IsPrintableAscii(string text) => text.All(c => c is >= ' ' and <= '~');

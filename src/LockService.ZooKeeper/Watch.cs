@@ -1,8 +1,8 @@
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// What a watch reports. It means "look again", never what is there now; once in a while there is nothing new, because a change that
-/// might have been missed is reported too.
+/// The type of a watch event. Treat an event as a signal to read again, not as the current state. Events can be spurious, because the
+/// client also fires a watch when it may have missed a change.
 /// </summary>
 public enum WatchEventType
 {
@@ -10,34 +10,39 @@ public enum WatchEventType
     SessionEnded = -1,
 
     /// <summary>
-    /// Changes may have been missed: the connection was lost for a while, or the reader was too slow. Read again whatever depends on
-    /// them. Reported by persistent watches only, whose missed changes the server never repeats.
+    /// Events may have been lost, because the client was disconnected or the consumer was too slow. Re-read any state derived from them.
+    /// Only persistent watches report this, because the server does not replay their missed events.
     /// </summary>
     Gap = 0,
 
-    /// <summary>The node was created.</summary>
+    /// <summary>The znode was created.</summary>
     NodeCreated = 1,
 
-    /// <summary>The node was deleted.</summary>
+    /// <summary>The znode was deleted.</summary>
     NodeDeleted = 2,
 
-    /// <summary>The node's data was set.</summary>
+    /// <summary>The znode's data was set.</summary>
     NodeDataChanged = 3,
 
-    /// <summary>A child of the node was created or deleted.</summary>
+    /// <summary>A child of the znode was created or deleted.</summary>
     NodeChildrenChanged = 4,
 }
 
 /// <summary>A change seen by a watch.</summary>
-/// <param name="Type">What happened.</param>
-/// <param name="Path">The path of the node it happened to, as the client sees it: the watched one, or one below it.</param>
+/// <param name="Type">The type of the change.</param>
+/// <param name="Path">
+/// The path of the affected znode, without the chroot. For a recursive watch it can be a descendant of the watched path.
+/// </param>
 public readonly record struct WatchEvent(WatchEventType Type, string Path);
 
 /// <summary>
-/// A one-shot watch. It outlives disconnections: after a reconnect the client registers it again and the server reports at once what
-/// was missed. Two changes that undo each other while disconnected (created and deleted) are not reported; a deletion followed by a
-/// new creation is reported as <see cref="WatchEventType.NodeDataChanged"/>.
+/// A one-shot watch. It survives disconnections: the client restores it on reconnect, and the server fires it immediately if the znode has
+/// changed.
 /// </summary>
+/// <remarks>
+/// If a znode is created and deleted again while the client is disconnected, no event is reported. If it is deleted and re-created, the
+/// event is <see cref="WatchEventType.NodeDataChanged"/>.
+/// </remarks>
 public sealed class Watch : IDisposable
 {
     private readonly TaskCompletionSource<WatchEvent> _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,24 +51,24 @@ public sealed class Watch : IDisposable
 
     internal Watch(string path) => Path = path;
 
-    /// <summary>The watched node's path, as the client sees it.</summary>
+    /// <summary>The watched path, without the chroot.</summary>
     public string Path { get; }
 
     /// <summary>
-    /// Completes once, with the first change since the read that set the watch, or with <see cref="WatchEventType.SessionEnded"/>.
-    /// Continuations never run on the session's own loop. It stays incomplete after <see cref="Dispose"/>.
+    /// Completes with the first change after the read that set the watch, or with <see cref="WatchEventType.SessionEnded"/>. Continuations
+    /// never run on the session thread. The task never completes after <see cref="Dispose"/>.
     /// </summary>
     public Task<WatchEvent> Changed => _changed.Task;
 
-    /// <summary>Forgets the watch on this side. The server's own registration is spent on the node's next change.</summary>
+    /// <summary>Removes the watch locally. The server's registration remains until the znode next changes.</summary>
     public void Dispose() => Interlocked.Exchange(ref _release, null)?.Invoke(this);
 
     /// <summary>
-    /// Forgets the watch on this side and, if no other watch of this client needs it, takes it from the server too. Does nothing for a
-    /// watch that has fired. The watch is forgotten even if this fails or is cancelled, and then as with <see cref="Dispose"/>.
+    /// Removes the watch locally, and from the server unless another watch of this client shares the registration. Does nothing if the
+    /// watch has fired. If the request fails or is cancelled, the effect is the same as <see cref="Dispose"/>.
     /// </summary>
-    /// <exception cref="ZooKeeperException">As for any request; there is no need to try again.</exception>
-    public Task RemoveAsync(CancellationToken cancellation = default) => _remove?.Invoke(cancellation) ?? Task.CompletedTask;
+    /// <exception cref="ZooKeeperException">The request failed. There is no need to retry it.</exception>
+    public Task RemoveAsync(CancellationToken cancellationToken = default) => _remove?.Invoke(cancellationToken) ?? Task.CompletedTask;
 
     internal void OnDispose(Action<Watch> release) => _release = release;
 
@@ -73,7 +78,7 @@ public sealed class Watch : IDisposable
 }
 
 /// <summary>The result of a read that also set a watch.</summary>
-/// <typeparam name="T">What was read.</typeparam>
-/// <param name="Value">What was read.</param>
-/// <param name="Watch">Reports the first change after it.</param>
+/// <typeparam name="T">The type of the read's result.</typeparam>
+/// <param name="Value">The result of the read.</param>
+/// <param name="Watch">Fires on the first change after the read.</param>
 public sealed record Watched<T>(T Value, Watch Watch);

@@ -2,13 +2,13 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper;
 
-/// <summary>What a server can be asked about the watches it holds for a connection. The values are those of the wire protocol.</summary>
+/// <summary>The watch types of the checkWatches and removeWatches operations. The values are those of the wire protocol.</summary>
 public enum WatcherType
 {
-    /// <summary>One-shot watches of the children.</summary>
+    /// <summary>One-shot child watches.</summary>
     Children = 1,
 
-    /// <summary>One-shot watches of the data or the existence.</summary>
+    /// <summary>One-shot data and exist watches.</summary>
     Data = 2,
 
     /// <summary>Watches of any kind.</summary>
@@ -22,48 +22,61 @@ public enum WatcherType
 }
 
 /// <summary>
-/// Watches that stay, and questions about watches. One-shot watches are set by reads: <see cref="ZooKeeperClient.WatchExistsAsync"/>,
-/// <see cref="ZooKeeperClient.WatchDataAsync"/>, <see cref="ZooKeeperClient.WatchChildrenAsync"/>.
+/// Adds persistent watches and queries the server's watches. One-shot watches are set by reads:
+/// <see cref="ZooKeeperClient.WatchExistsAsync"/>, <see cref="ZooKeeperClient.WatchDataAsync"/> and
+/// <see cref="ZooKeeperClient.WatchChildrenAsync"/>.
 /// </summary>
 public static class WatchOperations
 {
-    /// <summary>Sets a watch that stays until it is removed, and survives reconnects (ZooKeeper 3.6 and later; older servers close the connection).</summary>
-    /// <param name="client">The session.</param>
-    /// <param name="path">An absolute path; the node need not exist.</param>
-    /// <param name="scope">The node, or it and everything below it. All watches of one path in one client have the same scope.</param>
-    /// <param name="bufferSize">Events kept for a slow reader, at least 1; beyond it they become one <see cref="WatchEventType.Gap"/>.</param>
-    /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>; no watch is left after it.</param>
-    /// <returns>The stream of all changes after this call. To follow a state, read it after this call, then apply the events.</returns>
+    /// <summary>
+    /// Adds a persistent watch, which survives reconnects until it is removed. Requires ZooKeeper 3.6; older servers close the connection.
+    /// </summary>
+    /// <param name="client">The client that sends the request.</param>
+    /// <param name="path">An absolute path. The znode need not exist.</param>
+    /// <param name="scope">
+    /// Whether to watch the znode or its whole subtree. All of a client's watches on one path must have the same scope.
+    /// </param>
+    /// <param name="bufferSize">
+    /// The number of events to buffer for a slow consumer, at least 1. On overflow they are replaced by one
+    /// <see cref="WatchEventType.Gap"/>.
+    /// </param>
+    /// <param name="cancellationToken">Stops waiting for the reply and discards the watch.</param>
+    /// <returns>
+    /// The stream of changes after this call. To maintain a cache, read the state after this call and then apply the events.
+    /// </returns>
     /// <exception cref="InvalidOperationException">
-    /// The client has a watch of the other scope on this path. Servers before 3.9 keep only the last one (ZOOKEEPER-4466).
+    /// The client already has a watch with a different scope on this path. Servers before 3.9 would keep only the later one
+    /// (ZOOKEEPER-4466).
     /// </exception>
-    /// <exception cref="ZooKeeperException">The watch was not set, or the connection was lost; no watch is left.</exception>
+    /// <exception cref="ZooKeeperException">The request failed, and the watch was discarded.</exception>
     public static Task<PersistentWatch> AddWatchAsync(
         this ZooKeeperClient client,
         string path,
         WatchScope scope,
         int bufferSize = 1_000,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(client);
         NodePath.ThrowIfInvalid(path);
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
         return Enum.IsDefined(scope)
-            ? client.Watches.AddAsync(path, scope, bufferSize, cancellation)
-            : throw new ArgumentOutOfRangeException(nameof(scope), scope, "A watch sees a node or a subtree.");
+            ? client.Watches.AddAsync(path, scope, bufferSize, cancellationToken)
+            : throw new ArgumentOutOfRangeException(nameof(scope), scope, "The scope must be Node or Subtree.");
     }
 
     /// <summary>
-    /// Asks whether the server in use holds a watch of this client on a path. A one-shot watch set beside a persistent one is served by
-    /// that one's registration. Servers before 3.9 do not tell the kinds apart where a persistent watch is.
+    /// Asks the connected server whether it holds a watch for this client on a path. A one-shot watch that is covered by a persistent watch
+    /// has no registration of its own. On a path with a persistent watch, servers before 3.9 do not distinguish the types.
     /// </summary>
-    /// <exception cref="RequestRefusedException"><see cref="ErrorCode.MarshallingError"/> for a type that the server does not know.</exception>
+    /// <exception cref="RequestRejectedException">
+    /// The server does not support <paramref name="type"/> (<see cref="ErrorCode.MarshallingError"/>).
+    /// </exception>
     public static Task<bool> HasWatchAsync(
         this ZooKeeperClient client,
         string path,
         WatcherType type = WatcherType.Any,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -71,7 +84,7 @@ public static class WatchOperations
         return client.Send<CheckWatchesMessage, bool>(
             new CheckWatchesMessage(client.ServerPath(path), type, remove: false),
             path,
-            cancellation
+            cancellationToken
         );
     }
 }

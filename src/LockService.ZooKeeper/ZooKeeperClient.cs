@@ -6,20 +6,28 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LockService.ZooKeeper;
 
 /// <summary>
-/// One ZooKeeper session and the operations on it. It connects to any of the servers, moves to another one when a connection is lost,
-/// and keeps the session until <see cref="DisposeAsync"/>, until a server declares it expired, or until an authentication fails; then
-/// it has ended for good, and a new client is needed. Ephemeral nodes and watches live and die with it, which is why no new session is
-/// ever opened silently.
+/// A ZooKeeper session and its operations. The client connects to any server of the ensemble, and fails over to another when the connection
+/// is lost. The session ends when the client is disposed, the session expires, or authentication fails. The client never opens a new
+/// session by itself, because ephemeral znodes and watches would silently be lost; create a new client instead.
 /// </summary>
 /// <remarks>
-/// Requests are sent in the order of the calls and answered in that order; the client may be used from many threads at once.
-/// A request made while no server is connected waits until one is, or until it is cancelled.
-/// <para>Every request has three outcomes, kept apart: done (it returns), refused or never sent (nothing was changed:
-/// <see cref="RequestRefusedException"/>, <see cref="RequestNotSentException"/>, <see cref="RequestTooLargeException"/>,
-/// <see cref="SessionEndedException"/>), and unknown (<see cref="OutcomeUnknownException"/>: the connection was lost after the bytes may
-/// have left). Nothing is ever sent twice.</para>
-/// <para>Cancellation gives up waiting for the answer with <see cref="RequestAbandonedException"/>. A request that had not been sent by
-/// then never will be; one that had may be carried out all the same.</para>
+/// <para>
+/// The client is thread-safe. Requests are sent and completed in call order. While the client is disconnected, requests wait until it
+/// reconnects or they are cancelled.
+/// </para>
+/// <para>
+/// The client never resends a request. A request has one of these outcomes:
+/// <list type="bullet">
+/// <item>Success: the method returns.</item>
+/// <item>No effect: <see cref="RequestRejectedException"/>, <see cref="RequestNotSentException"/>, <see cref="RequestTooLargeException"/> or
+/// <see cref="SessionEndedException"/>.</item>
+/// <item>Unknown: <see cref="OutcomeUnknownException"/>. The connection was lost after the request may have been sent.</item>
+/// </list>
+/// </para>
+/// <para>
+/// Cancellation throws <see cref="RequestAbandonedException"/>. A request that has not been sent by then never will be. A request that has
+/// been sent may still be applied.
+/// </para>
 /// </remarks>
 public sealed class ZooKeeperClient : IAsyncDisposable
 {
@@ -29,14 +37,14 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     private readonly int _maxRequestBytes;
     private readonly IReadOnlyList<Acl> _newNodeAcl;
 
-    /// <summary>Starts to connect in the background; returns at once, whether or not a server can be reached.</summary>
+    /// <summary>Starts connecting in the background and returns immediately, whether or not a server is reachable.</summary>
     /// <param name="options">The settings.</param>
-    /// <param name="logger">Receives connection events; never data or passwords.</param>
+    /// <param name="logger">Receives connection events. Znode data and passwords are never logged.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public ZooKeeperClient(ZooKeeperOptions options, ILogger<ZooKeeperClient>? logger = null)
         : this(options, valid => new SessionLoop(valid, logger ?? NullLogger<ZooKeeperClient>.Instance)) { }
 
-    /// <summary>The same on another kind of session.</summary>
+    /// <summary>Creates a client with a custom session implementation, such as the simulation's.</summary>
     internal ZooKeeperClient(ZooKeeperOptions options, Func<ZooKeeperOptions, ClientSession> open)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -48,39 +56,42 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         _watches = new WatchRequests(_session, _chroot);
     }
 
-    /// <summary>The present state of the session, and the way to follow its changes.</summary>
+    /// <summary>The session's current status. Follow <see cref="SessionStatus.Next"/> to observe changes.</summary>
     public SessionStatus Status => _session.Status;
 
     /// <summary>The session's id as ZooKeeper shows it in <see cref="Stat.EphemeralOwner"/>; 0 before the first connection.</summary>
     public long SessionId => _session.Identity.Id;
 
     /// <summary>
-    /// Until when the session is certain to be alive, as a timestamp of <see cref="ZooKeeperOptions.Clock"/>: its timeout after the newest
-    /// packet that was answered had been sent. Afterwards its ephemeral nodes may be gone without any news. 0 before the first connection.
-    /// The bound is short of certainty by one tick if the server died before it told the leader of that packet.
+    /// The time until which the session is known to be alive, as a timestamp of <see cref="ZooKeeperOptions.Clock"/>, or 0 before the first
+    /// connection. After this time its ephemeral znodes may be deleted without notice.
     /// </summary>
+    /// <remarks>
+    /// The value is the send time of the newest packet that got a reply, plus the session timeout. It can be up to one tick too late if the
+    /// server crashed before it reported that packet to the leader.
+    /// </remarks>
     public long AliveUntil => _session.AliveUntil;
 
-    /// <summary>With the id, the right to resume or to close the session; for tests that end it from outside.</summary>
+    /// <summary>The session password. Tests use it with the id to close the session from another connection.</summary>
     internal byte[] SessionPassword => _session.Identity.Password;
 
     internal Chroot Chroot => _chroot;
 
     internal WatchRequests Watches => _watches;
 
-    /// <summary>The list of nodes that are created without one of their own.</summary>
+    /// <summary>The ACL for znodes that are created without an explicit ACL.</summary>
     internal IReadOnlyList<Acl> NewNodeAcl => _newNodeAcl;
 
-    /// <summary>The server's path of a client's path.</summary>
+    /// <summary>Prepends the chroot to a path.</summary>
     internal string ServerPath(string path) => _chroot.Apply(path);
 
-    /// <summary>The timeout the server granted; zero before the first connection.</summary>
+    /// <summary>The session timeout negotiated with the server, or zero before the first connection.</summary>
     public TimeSpan SessionTimeout => _session.Identity.Timeout;
 
-    /// <summary>Waits until a server is connected.</summary>
+    /// <summary>Waits until the client is connected.</summary>
     /// <exception cref="SessionEndedException">The session has ended.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> came first.</exception>
-    public async Task WhenConnectedAsync(CancellationToken cancellation = default)
+    /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
+    public async Task WhenConnectedAsync(CancellationToken cancellationToken = default)
     {
         SessionStatus status = Status;
         while (status.State != SessionState.Connected)
@@ -90,15 +101,15 @@ public sealed class ZooKeeperClient : IAsyncDisposable
                 throw new SessionEndedException(end, status.Failure);
             }
 
-            status = await status.Next.WaitAsync(cancellation).ConfigureAwait(false);
+            status = await status.Next.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
     /// <summary>
-    /// Replaces the list of servers, for instance by those of <see cref="EnsembleOperations.ServersIn"/> after the ensemble has changed. A
-    /// present connection stays as it is, also to a server that is no longer in the list; the next one is made to one that is.
+    /// Replaces the list of servers, for example with the result of <see cref="EnsembleOperations.ServersIn"/> after a reconfiguration. The
+    /// current connection is kept even if its server is no longer listed; the new list applies from the next connection.
     /// </summary>
-    /// <param name="servers">At least one.</param>
+    /// <param name="servers">The new servers, at least one.</param>
     public void UpdateServers(IReadOnlyList<ServerName> servers)
     {
         ArgumentNullException.ThrowIfNull(servers);
@@ -106,14 +117,14 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         _session.UpdateServers(servers);
     }
 
-    /// <summary>Creates a node.</summary>
+    /// <summary>Creates a znode.</summary>
     /// <param name="path">An absolute path; for the sequential modes the server appends ten digits to it.</param>
-    /// <param name="data">The node's data; it must not change until the task completes.</param>
-    /// <param name="mode">The kind of node.</param>
-    /// <param name="acl">Who may do what; by default <see cref="ZooKeeperOptions.NewNodeAcl"/>.</param>
+    /// <param name="data">The znode's data. Do not modify the buffer until the task completes.</param>
+    /// <param name="mode">The type of znode.</param>
+    /// <param name="acl">The znode's ACL. Default: <see cref="ZooKeeperOptions.NewNodeAcl"/>.</param>
     /// <param name="ttl">1 ms to 2^40-1 ms, for the TTL modes only.</param>
-    /// <param name="cancellation">See the remarks of the class.</param>
-    /// <exception cref="RequestRefusedException">
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on this class.</param>
+    /// <exception cref="RequestRejectedException">
     /// <see cref="ErrorCode.NodeExists"/>, <see cref="ErrorCode.NoNode"/> (the parent is missing),
     /// <see cref="ErrorCode.NoChildrenForEphemerals"/>, and others.
     /// </exception>
@@ -123,7 +134,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         CreateMode mode = CreateMode.Persistent,
         IReadOnlyList<Acl>? acl = null,
         TimeSpan ttl = default,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     )
     {
         NodePath.ThrowIfInvalid(path, NodePath.IsSequential(mode));
@@ -135,32 +146,32 @@ public sealed class ZooKeeperClient : IAsyncDisposable
             acl is null ? _newNodeAcl : Acl.Copy(acl),
             NodePath.TtlMilliseconds(mode, ttl)
         );
-        return Send<CreateMessage, CreatedNode>(message, path, cancellation, data.Length);
+        return Send<CreateMessage, CreatedNode>(message, path, cancellationToken, data.Length);
     }
 
-    /// <summary>Deletes a node that has no children.</summary>
+    /// <summary>Deletes a znode that has no children.</summary>
     /// <param name="path">An absolute path.</param>
     /// <param name="version">The expected version; -1 for any.</param>
-    /// <param name="cancellation">See the remarks of the class.</param>
-    /// <exception cref="RequestRefusedException">
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on this class.</param>
+    /// <exception cref="RequestRejectedException">
     /// <see cref="ErrorCode.NoNode"/>, <see cref="ErrorCode.BadVersion"/>, <see cref="ErrorCode.NotEmpty"/>, and others.
     /// </exception>
-    public Task DeleteAsync(string path, int version = -1, CancellationToken cancellation = default)
+    public Task DeleteAsync(string path, int version = -1, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<DeleteMessage, Nothing>(new DeleteMessage(_chroot.Apply(path), version), path, cancellation);
+        return Send<DeleteMessage, Nothing>(new DeleteMessage(_chroot.Apply(path), version), path, cancellationToken);
     }
 
-    /// <summary>Reads whether a node exists.</summary>
-    /// <returns>The node's state, or null if there is no such node.</returns>
-    public Task<Stat?> ExistsAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Checks whether a znode exists.</summary>
+    /// <returns>The znode's stat, or null if it does not exist.</returns>
+    public Task<Stat?> ExistsAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<ExistsMessage, Stat?>(new ExistsMessage(_chroot.Apply(path)), path, cancellation);
+        return Send<ExistsMessage, Stat?>(new ExistsMessage(_chroot.Apply(path)), path, cancellationToken);
     }
 
-    /// <summary>Reads whether a node exists and sets a watch for its creation, deletion and changes of its data.</summary>
-    public Task<Watched<Stat?>> WatchExistsAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Checks whether a znode exists, and sets a one-shot watch for its creation, deletion or data change.</summary>
+    public Task<Watched<Stat?>> WatchExistsAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
         return _watches.ReadAsync<ExistsMessage, Stat?>(
@@ -168,51 +179,51 @@ public sealed class ZooKeeperClient : IAsyncDisposable
             WatchKind.Data,
             _chroot.Apply(path),
             path,
-            cancellation
+            cancellationToken
         );
     }
 
-    /// <summary>Reads a node's data.</summary>
-    /// <returns>The data and its state, or null if there is no such node.</returns>
-    public Task<NodeData?> GetDataAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Reads a znode's data.</summary>
+    /// <returns>The data and stat, or null if the znode does not exist.</returns>
+    public Task<NodeData?> GetDataAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<GetDataMessage, NodeData?>(new GetDataMessage(_chroot.Apply(path)), path, cancellation);
+        return Send<GetDataMessage, NodeData?>(new GetDataMessage(_chroot.Apply(path)), path, cancellationToken);
     }
 
-    /// <summary>Reads a node's data and sets a watch for changes of it and for the node's deletion.</summary>
-    /// <returns>Null if there is no such node; no watch is left then.</returns>
-    public Task<Watched<NodeData>?> WatchDataAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Reads a znode's data, and sets a one-shot watch for its deletion or data change.</summary>
+    /// <returns>The result and the watch, or null if the znode does not exist, in which case no watch is set.</returns>
+    public Task<Watched<NodeData>?> WatchDataAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return _watches.ReadDataAsync(_chroot.Apply(path), path, cancellation);
+        return _watches.ReadDataAsync(_chroot.Apply(path), path, cancellationToken);
     }
 
-    /// <summary>Sets a node's data.</summary>
+    /// <summary>Sets a znode's data.</summary>
     /// <param name="path">An absolute path.</param>
-    /// <param name="data">The new data; it must not change until the task completes.</param>
+    /// <param name="data">The new data. Do not modify the buffer until the task completes.</param>
     /// <param name="version">The expected version; -1 for any.</param>
-    /// <param name="cancellation">See the remarks of the class.</param>
-    /// <exception cref="RequestRefusedException">
+    /// <param name="cancellationToken">Stops waiting for the reply. See the remarks on this class.</param>
+    /// <exception cref="RequestRejectedException">
     /// <see cref="ErrorCode.NoNode"/>, <see cref="ErrorCode.BadVersion"/>, and others.
     /// </exception>
-    public Task<Stat> SetDataAsync(string path, ReadOnlyMemory<byte> data, int version, CancellationToken cancellation = default)
+    public Task<Stat> SetDataAsync(string path, ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<SetDataMessage, Stat>(new SetDataMessage(_chroot.Apply(path), data, version), path, cancellation, data.Length);
+        return Send<SetDataMessage, Stat>(new SetDataMessage(_chroot.Apply(path), data, version), path, cancellationToken, data.Length);
     }
 
-    /// <summary>Lists a node's children: the protocol's <c>getChildren2</c>, which says all that the older <c>getChildren</c> does.</summary>
-    /// <returns>The children with the parent's state, or null if there is no such node.</returns>
-    public Task<NodeChildren?> GetChildrenAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Lists a znode's children, using the <c>getChildren2</c> operation.</summary>
+    /// <returns>The children and the parent's stat, or null if the znode does not exist.</returns>
+    public Task<NodeChildren?> GetChildrenAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<GetChildrenMessage, NodeChildren?>(new GetChildrenMessage(_chroot.Apply(path)), path, cancellation);
+        return Send<GetChildrenMessage, NodeChildren?>(new GetChildrenMessage(_chroot.Apply(path)), path, cancellationToken);
     }
 
-    /// <summary>Lists a node's children and sets a watch for creations and deletions among them and for the node's own deletion.</summary>
-    /// <returns>Null if there is no such node; no watch is left then.</returns>
-    public async Task<Watched<NodeChildren>?> WatchChildrenAsync(string path, CancellationToken cancellation = default)
+    /// <summary>Lists a znode's children, and sets a one-shot watch for a change to that list or the znode's deletion.</summary>
+    /// <returns>The result and the watch, or null if the znode does not exist, in which case no watch is set.</returns>
+    public async Task<Watched<NodeChildren>?> WatchChildrenAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
         Watched<NodeChildren?> read = await _watches
@@ -221,55 +232,58 @@ public sealed class ZooKeeperClient : IAsyncDisposable
                 WatchKind.Child,
                 _chroot.Apply(path),
                 path,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
         return read.Value is null ? null : new Watched<NodeChildren>(read.Value, read.Watch);
     }
 
     /// <summary>
-    /// Waits until the server in use has caught up with the leader: a read sent after this call on the same client sees every change
-    /// that was acknowledged to anybody before this call. Not a quorum operation: a deposed leader can still answer it.
+    /// Waits until the connected server has caught up with the leader. A later read on this client then sees every write that was
+    /// acknowledged to any client before this call. <c>sync</c> is not a quorum operation, so a deposed leader can still reply to it.
     /// </summary>
-    public Task SyncAsync(string path, CancellationToken cancellation = default)
+    public Task SyncAsync(string path, CancellationToken cancellationToken = default)
     {
         NodePath.ThrowIfInvalid(path);
-        return Send<SyncMessage, Nothing>(new SyncMessage(_chroot.Apply(path)), path, cancellation);
+        return Send<SyncMessage, Nothing>(new SyncMessage(_chroot.Apply(path)), path, cancellationToken);
     }
 
-    /// <summary>Carries out a transaction: all of it or nothing.</summary>
-    /// <returns>The parts' results, or the error of the part that failed. A refusal is a result here, not an exception.</returns>
-    public Task<TransactionResult> CommitAsync(Transaction transaction, CancellationToken cancellation = default)
+    /// <summary>Commits a transaction atomically.</summary>
+    /// <returns>
+    /// The operations' results, or the error of the operation that failed. A failed operation does not cause an exception.
+    /// </returns>
+    public Task<TransactionResult> CommitAsync(Transaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return Send<MultiMessage, TransactionResult>(
             new MultiMessage(_chroot, transaction.PartsWith(_newNodeAcl)),
             null,
-            cancellation,
+            cancellationToken,
             transaction.DataLength
         );
     }
 
-    /// <summary>Lists the ephemeral nodes of this session whose paths start with a prefix (plain text, not by segments).</summary>
-    public Task<IReadOnlyList<string>> GetEphemeralsAsync(string prefix, CancellationToken cancellation = default)
+    /// <summary>
+    /// Lists this session's ephemeral znodes whose paths start with <paramref name="prefix"/>. The match is by string, not by path segment.
+    /// </summary>
+    public Task<IReadOnlyList<string>> GetEphemeralsAsync(string prefix, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        return Send<GetEphemeralsMessage, IReadOnlyList<string>>(new GetEphemeralsMessage(_chroot, prefix), prefix, cancellation);
+        return Send<GetEphemeralsMessage, IReadOnlyList<string>>(new GetEphemeralsMessage(_chroot, prefix), prefix, cancellationToken);
     }
 
     /// <summary>
-    /// Closes the session, so that its ephemeral nodes go away now. Waits at most two seconds for the server's confirmation; without
-    /// it they stay until the session times out. Requests still waiting are refused with <see cref="SessionEndedException"/>.
+    /// Closes the session, which deletes its ephemeral znodes. Waits up to two seconds for confirmation; if the server is unreachable, they
+    /// remain until the session expires. Unsent requests fail with <see cref="SessionEndedException"/>.
     /// </summary>
     public ValueTask DisposeAsync() => _session.CloseAsync();
 
     /// <summary>
-    /// Data that exceeds the limit by itself is refused before it is encoded: the session's thread has better things to do than to copy
-    /// gigabytes that it may not send.
+    /// Queues a request. Data that alone exceeds the size limit is rejected here, so that the writer does not spend time encoding it.
     /// </summary>
-    internal Task<TReply> Send<TMessage, TReply>(TMessage message, string? path, CancellationToken cancellation, long dataLength = 0)
+    internal Task<TReply> Send<TMessage, TReply>(TMessage message, string? path, CancellationToken cancellationToken, long dataLength = 0)
         where TMessage : struct, IMessage<TReply> =>
         dataLength > _maxRequestBytes
             ? Task.FromException<TReply>(new RequestTooLargeException(dataLength, _maxRequestBytes))
-            : _session.Send(new PendingRequest<TMessage, TReply>(message, path), cancellation);
+            : _session.Send(new PendingRequest<TMessage, TReply>(message, path), cancellationToken);
 }

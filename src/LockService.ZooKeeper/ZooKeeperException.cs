@@ -1,35 +1,35 @@
 namespace LockService.ZooKeeper;
 
-/// <summary>What a failed request proves about the state of the ensemble.</summary>
+/// <summary>What is known about the effect of a failed request.</summary>
 public enum RequestOutcome
 {
-    /// <summary>The server answered with an error: nothing was changed.</summary>
-    Refused,
+    /// <summary>The server rejected the request, and nothing was changed.</summary>
+    Rejected,
 
-    /// <summary>The request never left this process: nothing was changed, and sending it again is safe.</summary>
+    /// <summary>The request was never sent. Nothing was changed, and it is safe to retry.</summary>
     NotSent,
 
-    /// <summary>The request may have been carried out, now or later, or not at all.</summary>
+    /// <summary>The request may have been applied, may still be applied, or may never be.</summary>
     Unknown,
 }
 
-/// <summary>A request that did not succeed. <see cref="Outcome"/> tells what is known of its effect.</summary>
+/// <summary>The base class of request failures. <see cref="Outcome"/> says whether the request may have taken effect.</summary>
 public abstract class ZooKeeperException : Exception
 {
     private protected ZooKeeperException(RequestOutcome outcome, string message, Exception? inner)
         : base(message, inner) => Outcome = outcome;
 
-    /// <summary>Whether the request is proven to have changed nothing.</summary>
+    /// <summary>Whether the request was rejected, was never sent, or has an unknown outcome.</summary>
     public RequestOutcome Outcome { get; }
 }
 
-/// <summary>The server refused the request. Nothing was changed.</summary>
-public sealed class RequestRefusedException : ZooKeeperException
+/// <summary>The server rejected the request. Nothing was changed.</summary>
+public sealed class RequestRejectedException : ZooKeeperException
 {
-    internal RequestRefusedException(ErrorCode code, string? path)
+    internal RequestRejectedException(ErrorCode code, string? path)
         : base(
-            RequestOutcome.Refused,
-            path is null ? $"ZooKeeper refused the request: {code}." : $"ZooKeeper refused the request on '{path}': {code}.",
+            RequestOutcome.Rejected,
+            path is null ? $"ZooKeeper rejected the request: {code}." : $"ZooKeeper rejected the request on '{path}': {code}.",
             null
         ) => Code = code;
 
@@ -37,7 +37,7 @@ public sealed class RequestRefusedException : ZooKeeperException
     public ErrorCode Code { get; }
 }
 
-/// <summary>The connection was lost, or never came, before the request was sent. Nothing was changed.</summary>
+/// <summary>The request was not sent, because the client's queue is full. Nothing was changed.</summary>
 public sealed class RequestNotSentException : ZooKeeperException
 {
     internal RequestNotSentException(string reason, Exception? inner = null)
@@ -45,8 +45,8 @@ public sealed class RequestNotSentException : ZooKeeperException
 }
 
 /// <summary>
-/// The connection was lost after the request's bytes may have left. It may have been carried out. The client never sends it again by
-/// itself: only the caller knows how to find out (by a unique name in a path, or by an expected version).
+/// The connection was lost after the request may have been sent, so it may have been applied. The client never resends it, because only the
+/// caller can determine the outcome, for example from a unique znode name or an expected version.
 /// </summary>
 public sealed class OutcomeUnknownException : ZooKeeperException
 {
@@ -71,14 +71,15 @@ public sealed class RequestTooLargeException : ZooKeeperException
         : base(RequestOutcome.NotSent, $"The request was not sent: {size} bytes are more than the limit of {limit}.", null) { }
 }
 
-/// <summary>The caller gave up waiting for the answer.</summary>
+/// <summary>The caller cancelled the request before its reply arrived.</summary>
 public sealed class RequestAbandonedException : OperationCanceledException
 {
-    internal RequestAbandonedException(RequestOutcome outcome, CancellationToken cancellation)
-        : base($"The request was cancelled ({outcome}).", cancellation) => Outcome = outcome;
+    internal RequestAbandonedException(RequestOutcome outcome, CancellationToken cancellationToken)
+        : base($"The request was cancelled ({outcome}).", cancellationToken) => Outcome = outcome;
 
     /// <summary>
-    /// <see cref="RequestOutcome.NotSent"/> if it never left and never will; <see cref="RequestOutcome.Unknown"/> if it may be carried out.
+    /// <see cref="RequestOutcome.NotSent"/> if the request was cancelled before it was sent, or <see cref="RequestOutcome.Unknown"/> if it
+    /// may still be applied.
     /// </summary>
     public RequestOutcome Outcome { get; }
 }

@@ -4,38 +4,39 @@ namespace LockService.ZooKeeper;
 public sealed record ZooKeeperOptions
 {
     /// <summary>
-    /// The servers, <c>host:port,host:port/chroot</c>. The port defaults to 2181; IPv6 addresses are written <c>[::1]:2181</c>.
-    /// No default. The chroot node is not created.
+    /// The servers, as <c>host:port,host:port/chroot</c>. The port defaults to 2181, and IPv6 addresses are written as <c>[::1]:2181</c>.
+    /// The chroot znode is not created automatically.
     /// </summary>
     public required ConnectString Servers { get; init; }
 
     /// <summary>
-    /// The session timeout to ask for; the server clamps it, by default to 2 to 20 of its ticks. Default 10 s, range 1 s to 10 min.
-    /// Short: a garbage collection or an election ends sessions. Long: the ephemeral nodes of a crashed process stay that long.
+    /// The session timeout to request. Default 10 s, range 1 s to 10 min. The server clamps it, by default to 2 to 20 ticks. With a short
+    /// timeout, a garbage collection pause or a leader election can expire the session. With a long one, the ephemeral znodes of a crashed
+    /// process remain longer.
     /// </summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a request that was sent may stay unanswered before the connection is dropped and its outcome becomes unknown, even if
-    /// pings are still answered. Default 10 s, range 100 ms to 10 min.
+    /// How long to wait for the reply to a sent request, even if the server still replies to pings. After that the connection is dropped
+    /// and the outcome is unknown. Default 10 s, range 100 ms to 10 min.
     /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Requests sent and not yet answered; further ones wait here. Default 1,000, range 1 to 100,000. ZooKeeper stops reading sockets
-    /// at its <c>globalOutstandingLimit</c> (1,000 by default), which would delay pings too.
+    /// The maximum number of sent requests that await a reply; further requests are queued. Default 1,000, range 1 to 100,000. ZooKeeper
+    /// stops reading from its sockets at <c>globalOutstandingLimit</c> (1,000 by default), which would also delay pings.
     /// </summary>
     public int MaxInFlight { get; init; } = 1_000;
 
     /// <summary>
-    /// Requests waiting here to be sent; one more is refused as not sent. Default 100,000, range 1 to 10,000,000. Bounds the memory
-    /// used while no server can be reached.
+    /// The maximum number of unsent requests; further requests fail with <see cref="RequestNotSentException"/>. This bounds memory use
+    /// during an outage. Default 100,000, range 1 to 10,000,000.
     /// </summary>
     public int MaxQueued { get; init; } = 100_000;
 
     /// <summary>
-    /// Size of the largest request in bytes; a larger one is refused locally. Default 1,048,575, the servers' own default of
-    /// <c>jute.maxbuffer</c>; range 1 KiB to 64 MiB. Larger than the servers' limit: they close the connection without a word.
+    /// The maximum size of a request in bytes; a larger request fails without being sent. Default 1,048,575 (the default of
+    /// <c>jute.maxbuffer</c>), range 1 KiB to 64 MiB. Do not exceed the servers' limit: they close the connection on an oversized request.
     /// </summary>
     public int MaxRequestBytes { get; init; } = 1_048_575;
 
@@ -46,24 +47,24 @@ public sealed record ZooKeeperOptions
     public int MaxReplyBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Opens a connection to a server in this process, instead of one to <see cref="Servers"/>: a stream that blocks, and that another thread can end
-    /// by disposing of it. Default: none.
+    /// Opens a connection to an in-process server instead of connecting to <see cref="Servers"/>. Reads on the stream must block, and must
+    /// be interrupted when another thread disposes of it. Default: none.
     /// </summary>
     public Func<Stream>? InProcess { get; init; }
 
-    /// <summary>How connections are encrypted. Default: not at all. With it, nothing is ever sent in clear.</summary>
+    /// <summary>The TLS settings. Default: none, which means plaintext connections.</summary>
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>Who this client is, besides its TLS certificate. Default: nobody.</summary>
+    /// <summary>The credentials to present in addition to any TLS client certificate. Default: none.</summary>
     public CredentialOptions Credentials { get; init; } = new();
 
     /// <summary>
-    /// The access control list of nodes that are created without one of their own. Default: <see cref="Acl.Open"/>. Lists are not
-    /// inherited: one on a node says nothing about those below it.
+    /// The ACL for znodes that are created without an explicit ACL. Default: <see cref="Acl.Open"/>. A znode does not inherit its parent's
+    /// ACL.
     /// </summary>
     public IReadOnlyList<Acl> NewNodeAcl { get; init; } = Acl.Open;
 
-    /// <summary>Source of all time. Default: the system's.</summary>
+    /// <summary>The time source for timeouts and timestamps. Default: the system clock.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     internal void ThrowIfInvalid()

@@ -6,8 +6,8 @@ using Xunit;
 namespace LockService.Api.Tests;
 
 /// <summary>Calls the service with JSON as text, so that the tests read like a session with curl.</summary>
-/// <param name="http">Knows the address.</param>
-/// <param name="always">Headers of every request.</param>
+/// <param name="http">A client whose base address is the service.</param>
+/// <param name="always">Headers to add to every request.</param>
 internal sealed class Caller(HttpClient http, params (string Name, string Value)[] always)
 {
     internal Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) =>
@@ -41,7 +41,7 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
             }
         }
 
-        // A stream of events has no end to wait for.
+        // Return after the headers, because an event stream never ends.
         using HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         bool isStream = response.Content.Headers.ContentType?.MediaType == "text/event-stream";
         return new Answer(
@@ -53,7 +53,7 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
         );
     }
 
-    /// <summary>The path as written: the client resolves no dots and decodes no escapes.</summary>
+    /// <summary>Builds a URI that is sent verbatim, without resolving dot segments or decoding escapes.</summary>
     private Uri Literal(string path) =>
         new(
             $"{http.BaseAddress!.GetLeftPart(UriPartial.Authority)}{path}",
@@ -61,7 +61,7 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
         );
 }
 
-/// <summary>What the service answered.</summary>
+/// <summary>An HTTP response.</summary>
 internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDictionary<string, string> Headers)
 {
     internal JsonObject Json => JsonNode.Parse(Body)!.AsObject();
@@ -78,7 +78,7 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
         return this;
     }
 
-    /// <summary>Asserts everything that is the same for every problem.</summary>
+    /// <summary>Asserts the status, the code and the fields that all problem responses have.</summary>
     internal Answer ExpectProblem(int status, string code)
     {
         Expect(status);
@@ -95,7 +95,7 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
         return this;
     }
 
-    /// <summary>Asserts which members the problem complains of.</summary>
+    /// <summary>Asserts which fields have validation errors.</summary>
     internal void ExpectErrors(params string[] members) =>
         Assert.Equal(
             members.Order(StringComparer.Ordinal),

@@ -5,82 +5,101 @@ using Xunit;
 
 namespace LockService.Api.Tests;
 
-/// <summary>A ZooKeeper and instances of the service on it, as processes, seen from outside: HTTP, and signals.</summary>
-internal sealed class Cluster : IAsyncDisposable
+/// <summary>A ZooKeeper and the instances of the service that use it.</summary>
+/// <typeparam name="TService">How the instances are hosted.</typeparam>
+internal sealed class Cluster<TService>(TestServer zooKeeper, TService[] services) : IAsyncDisposable
+    where TService : TestService
 {
-    private readonly ServiceProcess[] _services;
+    internal TestServer ZooKeeper => zooKeeper;
 
-    private Cluster(TestServer zooKeeper, ServiceProcess[] services) => (ZooKeeper, _services) = (zooKeeper, services);
+    internal TService One => services[0];
 
-    internal TestServer ZooKeeper { get; }
+    internal TService Two => services[1];
 
-    internal ServiceProcess One => _services[0];
+    /// <summary>A client for each instance.</summary>
+    internal IReadOnlyList<HttpClient> Clients => [.. services.Select(service => service.Http)];
 
-    internal ServiceProcess Two => _services[1];
-
-    /// <summary>A client of each.</summary>
-    internal IReadOnlyList<HttpClient> Clients => [.. _services.Select(service => service.Http)];
-
-    /// <summary>One of them, by turns.</summary>
-    internal ServiceProcess this[int turn] => _services[turn % _services.Length];
-
-    /// <summary>
-    /// Starts all, and waits until each has changed something: a ZooKeeper that has just started may need longer for its first transactions than
-    /// the service waits for them.
-    /// </summary>
-    internal static async Task<Cluster> StartAsync(TestServer zooKeeper, int instances, params string[] settings)
-    {
-        ServiceProcess[] services = await Task.WhenAll(
-            Enumerable
-                .Range(0, instances)
-                .Select(_ => ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper.ConnectString, settings))
-        );
-        await Task.WhenAll(services.Select(service => service.ReadyAsync()));
-        await Task.WhenAll(
-            services.Select(service =>
-                Eventually.TrueAsync("a change is made", async () =>
-                    (await service.PostAsync("/v1/counters/first/increment", new { })).Status == HttpStatusCode.OK
-                )
-            )
-        );
-        return new Cluster(zooKeeper, services);
-    }
+    /// <summary>Selects an instance round-robin.</summary>
+    internal TService this[int turn] => services[turn % services.Length];
 
     public async ValueTask DisposeAsync()
     {
-        foreach (ServiceProcess service in _services)
+        foreach (TService service in services)
         {
             await service.DisposeAsync();
         }
 
-        await ZooKeeper.DisposeAsync();
+        await zooKeeper.DisposeAsync();
     }
 }
 
-/// <summary>Tests that stop, kill or load servers: each has a cluster for itself.</summary>
-/// <param name="instances">How many instances of the service.</param>
+internal static class Cluster
+{
+    /// <summary>Starts instances as processes, which tests can kill and signal.</summary>
+    internal static Task<Cluster<ServiceProcess>> StartAsync(TestServer zooKeeper, int instances, params string[] settings) =>
+        StartAsync(zooKeeper, instances, () => ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper.ConnectString, settings));
+
+    /// <summary>Starts instances in the test process.</summary>
+    internal static Task<Cluster<InProcessService>> StartInProcessAsync(TestServer zooKeeper, int instances, params string[] settings) =>
+        StartAsync(zooKeeper, instances, () => InProcessService.StartOnAsync(zooKeeper.ConnectString, settings));
+
+    /// <summary>Waits until each instance has completed a write: a new ZooKeeper's first transactions can exceed the service's deadline.</summary>
+    private static async Task<Cluster<TService>> StartAsync<TService>(TestServer zooKeeper, int instances, Func<Task<TService>> start)
+        where TService : TestService
+    {
+        TService[] services = await Task.WhenAll(Enumerable.Range(0, instances).Select(_ => start()));
+        await Task.WhenAll(services.Select(service => service.ReadyAsync()));
+        await Task.WhenAll(
+            services.Select(service =>
+                Eventually.TrueAsync("a write succeeds", async () =>
+                    (await service.PostAsync("/v1/counters/first/increment", new { })).Status == HttpStatusCode.OK
+                )
+            )
+        );
+        return new Cluster<TService>(zooKeeper, services);
+    }
+}
+
+/// <summary>Gives each test its own cluster of service processes, for tests that kill, signal or load the instances.</summary>
+/// <param name="instances">The number of instances.</param>
 /// <param name="settings">Their settings, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
 public abstract class ClusterTests(int instances, params string[] settings) : IAsyncLifetime
 {
-    internal Cluster Cluster { get; private set; } = null!;
+    internal Cluster<ServiceProcess> Cluster { get; private set; } = null!;
 
     /// <summary>Calls the first instance.</summary>
     internal Caller Caller => new(Cluster.One.Http);
 
-    public async Task InitializeAsync() => Cluster = await Cluster.StartAsync(await StartZooKeeperAsync(), instances, settings);
+    public async Task InitializeAsync() => Cluster = await Tests.Cluster.StartAsync(await StartZooKeeperAsync(), instances, settings);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
-    /// <summary>Tests that need a process for it, or its log, start Apache's.</summary>
+    /// <summary>Overridden by tests that need Apache ZooKeeper's process or its transaction log.</summary>
     private protected virtual Task<TestServer> StartZooKeeperAsync() => TestServer.StartAnyAsync();
+}
+
+/// <summary>Gives each test its own ZooKeeper, which it may stop, and its own instances in the test process.</summary>
+/// <param name="instances">The number of instances.</param>
+/// <param name="settings">Their settings, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
+public abstract class InProcessClusterTests(int instances, params string[] settings) : IAsyncLifetime
+{
+    internal Cluster<InProcessService> Cluster { get; private set; } = null!;
+
+    /// <summary>Calls the first instance.</summary>
+    internal Caller Caller => Cluster.One.Caller;
+
+    public async Task InitializeAsync() =>
+        Cluster = await Tests.Cluster.StartInProcessAsync(await TestServer.StartAnyAsync(), instances, settings);
+
+    public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }
 
 internal static class ServiceCalls
 {
-    /// <summary>Posts a body, given as an object, and reads the answer.</summary>
-    internal static Task<Answer> PostAsync(this ServiceProcess service, string path, object body) =>
+    /// <summary>Posts an object as JSON and reads the response.</summary>
+    internal static Task<Answer> PostAsync(this TestService service, string path, object body) =>
         new Caller(service.Http).PostAsync(path, JsonSerializer.Serialize(body));
 
-    /// <summary>Gets and reads the answer.</summary>
-    internal static Task<Answer> GetAsync(this ServiceProcess service, string path) => new Caller(service.Http).GetAsync(path);
+    /// <summary>Sends a GET request and reads the response.</summary>
+    internal static Task<Answer> GetAsync(this TestService service, string path) => new Caller(service.Http).GetAsync(path);
 }

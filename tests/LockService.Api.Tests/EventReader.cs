@@ -63,5 +63,5 @@ internal sealed class EventReader : IDisposable
     }
 }
 
-/// <summary>One event as it came.</summary>
+/// <summary>A received event.</summary>
 internal sealed record ReceivedEvent(string Event, string Id, JsonObject Data);

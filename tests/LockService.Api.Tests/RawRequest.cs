@@ -6,7 +6,7 @@ namespace LockService.Api.Tests;
 /// <summary>Sends bytes that no HTTP client would.</summary>
 internal static class RawRequest
 {
-    /// <returns>Everything that came until the service closed the connection, or nothing came any more.</returns>
+    /// <returns>All data received until the service closed the connection or stopped sending.</returns>
     internal static async Task<string> SendAsync(Uri address, string request)
     {
         using var socket = new TcpClient();

@@ -3,15 +3,17 @@ using Xunit;
 
 namespace LockService.Api.Tests;
 
-/// <summary>One service, as a process, on one ZooKeeper, for all tests that do not stop either.</summary>
+/// <summary>One in-process instance on one ZooKeeper, shared by all tests that stop neither.</summary>
 public class ServiceFixture : IAsyncLifetime
 {
-    /// <summary>Who waits, and who follows events, at the same time: streams that a test has closed count for a moment longer.</summary>
+    /// <summary>
+    /// The limit on concurrent waiters and event streams. It has some slack, because a closed stream still counts briefly.
+    /// </summary>
     internal const int MaxWaiters = 50;
 
-    private Cluster _cluster = null!;
+    private Cluster<InProcessService> _cluster = null!;
 
-    internal ServiceProcess Service => _cluster.One;
+    internal InProcessService Service => _cluster.One;
 
     internal Caller Caller { get; private set; } = null!;
 
@@ -19,7 +21,7 @@ public class ServiceFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await Cluster.StartAsync(
+        _cluster = await Cluster.StartInProcessAsync(
             await TestServer.StartAnyAsync(),
             1,
             $"--LockService:MaxWaiters={MaxWaiters}",
@@ -44,7 +46,10 @@ public sealed class SharedService : ICollectionFixture<ServiceFixture>
     public const string Name = "service";
 }
 
-/// <summary>For tests that compare the whole store before and after. In the other service it changes by itself, when leases of earlier tests end.</summary>
+/// <summary>
+/// A separate service for tests that compare the whole store before and after. In the shared service, leases of earlier tests expire and
+/// change it.
+/// </summary>
 [CollectionDefinition(Name)]
 public sealed class QuietService : ICollectionFixture<ServiceFixture>
 {

@@ -2,7 +2,7 @@ using LockService.ZooKeeper;
 
 namespace LockService.Api.Tests;
 
-/// <summary>Looks at what the service keeps in ZooKeeper.</summary>
+/// <summary>Inspects the service's znodes directly.</summary>
 internal sealed class Tree : IAsyncDisposable
 {
     private const int ReadAtOnce = 500;
@@ -14,11 +14,13 @@ internal sealed class Tree : IAsyncDisposable
     internal static async Task<Tree> OpenAsync(string connectString)
     {
         var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(connectString) });
-        await LockService.Testing.Eventually.CompletesAsync("ZooKeeper answers", client.GetChildrenAsync("/"));
+        await LockService.Testing.Eventually.CompletesAsync("ZooKeeper responds", client.GetChildrenAsync("/"));
         return new Tree(client);
     }
 
-    /// <summary>The paths of all locks, counters, queues and records of keyed requests, and of everything outside the service's root.</summary>
+    /// <summary>
+    /// Returns the paths of all locks, counters, queues and idempotency records, and of all znodes outside the service's root.
+    /// </summary>
     internal async Task<IReadOnlyList<string>> ResourcesAsync()
     {
         var paths = new List<string>();
@@ -33,7 +35,6 @@ internal sealed class Tree : IAsyncDisposable
             "/lockservice/instances",
             "/lockservice/commit",
             "/lockservice/clock",
-            "/lockservice/secret",
             "/lockservice/lease-times",
             "/lockservice/shares",
         ];
@@ -44,6 +45,10 @@ internal sealed class Tree : IAsyncDisposable
                 .Order(StringComparer.Ordinal),
         ];
     }
+
+    /// <summary>The data of an existing znode as ASCII text.</summary>
+    internal async Task<string> TextAsync(string path) =>
+        System.Text.Encoding.ASCII.GetString((await _client.GetDataAsync(path))!.Data.Span);
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 

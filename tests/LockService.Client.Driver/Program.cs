@@ -2,38 +2,39 @@ using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Client;
 using LockService.Contracts;
+using LockService.Contracts.RateLimits;
 
-// Plays steps of clients/conformance: reads them from standard input, and answers each in a line of JSON.
+// The driver for clients/conformance. It reads one JSON step per line from standard input, and prints one JSON result per line.
 LockServiceClient client = null!;
 Dictionary<string, LeaseHandle> held = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
     JsonObject step = JsonNode.Parse(line)!.AsObject();
-    using var patience = new CancellationTokenSource(
+    using var cancellation = new CancellationTokenSource(
         step["cancelAfterMs"] is { } time ? TimeSpan.FromMilliseconds((double)time) : Timeout.InfiniteTimeSpan
     );
-    JsonObject answer;
+    JsonObject result;
     try
     {
-        answer = await PlayAsync(step, (string?)step["name"] ?? (string?)step["key"] ?? "", patience.Token);
+        result = await PlayAsync(step, (string?)step["name"] ?? (string?)step["key"] ?? "", cancellation.Token);
     }
     catch (LockServiceException e)
     {
-        answer = Refusal(e.Code, e.Problem.RetryAfterMs, e.IsPassing);
+        result = Failure(e.Code, e.Problem.RetryAfterMs, e.IsTransient);
     }
     catch (Exception e)
     {
-        answer = new()
+        result = new()
         {
             ["error"] = e is OperationCanceledException ? "Cancelled" : e.GetType().Name.Replace("Exception", "", StringComparison.Ordinal),
         };
     }
-    Console.WriteLine(answer.ToJsonString());
+    Console.WriteLine(result.ToJsonString());
 }
 
 async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken stop)
 {
-    (TimeSpan ttl, TimeSpan wait) = (Time("ttlMs", 30_000), Time("waitMs", 0));
+    (TimeSpan ttl, TimeSpan wait) = (Time("ttlMs", 30_000), step["waitForever"] is null ? Time("waitMs", 0) : Timeout.InfiniteTimeSpan);
     switch ((string?)step["do"])
     {
         case "open":
@@ -66,7 +67,18 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
                 )
             );
         case "campaign":
-            return Keep(await client.Elections.LeadAsync(name, "driver", new() { Ttl = ttl, Wait = wait }, stop));
+            return Keep(
+                await client.Elections.CampaignAsync(
+                    name,
+                    new()
+                    {
+                        Candidate = "driver",
+                        Ttl = ttl,
+                        Wait = wait,
+                    },
+                    stop
+                )
+            );
         case "lease":
             return new() { ["held"] = held[name].IsHeld, ["remainingMs"] = held[name].Remaining.TotalMilliseconds };
         case "lost":
@@ -77,19 +89,19 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
             await held[name].DisposeAsync();
             return [];
         case "increment":
-            return new() { ["value"] = (await client.Counters.IncrementAsync(name, new() { By = (long?)step["by"] ?? 1 }, stop)).Value };
+            return new() { ["value"] = (await client.Counters.IncrementAsync(name, (long?)step["by"] ?? 1, stop)).Value };
         case "counter":
-            return new() { ["value"] = (await client.Counters.FindAsync(name, stop))!.Value };
+            return new() { ["value"] = (await client.Counters.GetAsync(name, stop))!.Value };
         case "put":
             return
-                await client.Configuration.TryPutAsync(name, Json("value").Utf8.ToArray(), (string?)step["etag"], cancellation: stop)
+                await client.Configuration.TryPutAsync(name, Json("value").Utf8.ToArray(), (string?)step["etag"], cancellationToken: stop)
                     is null
-                ? Refusal(ErrorCodes.PreconditionFailed)
+                ? Failure(ErrorCodes.PreconditionFailed)
                 : [];
         case "get":
-            return await client.Configuration.FindAsync(name, stop) is { } found
-                ? new() { ["value"] = JsonNode.Parse(found.Bytes), ["etag"] = found.Tag }
-                : Refusal(ErrorCodes.NotFound);
+            return await client.Configuration.GetAsync(name, stop) is { } found
+                ? new() { ["value"] = JsonNode.Parse(found.Bytes), ["etag"] = found.ETag }
+                : Failure(ErrorCodes.NotFound);
         case "enqueue":
             await client.Queues.EnqueueAsync(name, Json("body"), stop);
             return [];
@@ -97,13 +109,13 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
             JsonArray bodies = [];
             using (var enough = new CancellationTokenSource())
             {
-                await client.Queues.WorkAsync(
+                await client.Queues.ConsumeAsync(
                     name,
                     HandleAsync,
-                    new() { Lease = Time("leaseMs", 30_000), FirstPause = TimeSpan.FromMilliseconds(100) },
+                    new() { Lease = Time("leaseMs", 30_000), RetryDelay = step["retryDelayMs"] is null ? null : Time("retryDelayMs", 0) },
                     enough.Token
                 );
-                async Task HandleAsync(MessageReply message, CancellationToken lost)
+                async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken lost)
                 {
                     bodies.Add(JsonNode.Parse(message.Body.Utf8.Span));
                     await Task.Delay(Time("busyMs", 0), TimeProvider.System, lost);
@@ -123,7 +135,7 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
                 },
                 stop
             );
-            return taken.Allowed ? new() { ["remaining"] = taken.Remaining } : Refusal(RateLimitErrorCodes.RateLimited, taken.RetryAfterMs);
+            return taken.Allowed ? new() { ["remaining"] = taken.Remaining } : Failure(RateLimitErrorCodes.RateLimited, taken.RetryAfterMs);
         case "pass":
             return new() { ["highest"] = (await client.Fences.PassAsync(name, (long)step["fencingToken"]!, stop)).Highest };
         default:
@@ -137,17 +149,17 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
                 ]),
             };
     }
-    TimeSpan Time(string member, double otherwise) => TimeSpan.FromMilliseconds((double?)step[member] ?? otherwise);
-    JsonText Json(string member) => new(Encoding.UTF8.GetBytes(step[member]?.ToJsonString() ?? "null"));
+    TimeSpan Time(string field, double otherwise) => TimeSpan.FromMilliseconds((double?)step[field] ?? otherwise);
+    JsonText Json(string field) => new(Encoding.UTF8.GetBytes(step[field]?.ToJsonString() ?? "null"));
     JsonObject Keep(LeaseHandle handle) => new() { ["fencingToken"] = (held[name] = handle).FencingToken };
 }
 
-static JsonObject Refusal(string code, long? retryAfterMs = null, bool passes = false)
+static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransient = false)
 {
     string pascal = string.Concat(code.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
     string error =
         code == ErrorCodes.Unauthenticated ? "Unauthorized"
-        : passes && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
+        : isTransient && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
         : "LockHeld NoPermits NotElected RateLimited StaleToken NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
             .Split(' ')
             .Contains(pascal)

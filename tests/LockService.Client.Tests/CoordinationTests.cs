@@ -1,13 +1,18 @@
 using System.Text;
 using LockService.Contracts;
+using LockService.Contracts.Barriers;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Fences;
+using LockService.Contracts.RateLimits;
+using LockService.Contracts.Transactions;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>What several programs do together without holding anything for long, each on a real service.</summary>
+/// <summary>Barriers, once, fences, transactions and configuration watches, against a real service.</summary>
 [Collection(SharedService.Name)]
-public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
+public sealed class CoordinationTests(ServiceFixture service) : IAsyncLifetime
 {
     private readonly LockServiceClient _client = service.NewClient();
 
@@ -16,7 +21,7 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
     public async Task DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public async Task Participants_of_a_barrier_go_on_together_or_learn_who_was_there()
+    public async Task Barrier_releases_all_participants_or_reports_the_arrivals()
     {
         GenerationReply[] passed = await Task.WhenAll(ArriveAsync("a"), ArriveAsync("b"));
         LockServiceException alone = await Assert.ThrowsAsync<LockServiceException>(() => ArriveAsync("c", waitMs: 0));
@@ -38,7 +43,7 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_waits_at_a_barrier_is_seen_and_can_be_sent_away()
+    public async Task Waiting_participant_is_listed_and_fails_when_the_barrier_is_broken()
     {
         Task<GenerationReply> waiting = _client.Barriers.ArriveAsync("broken", new ArriveRequest { Participant = "a", Parties = 2 });
         await Eventually.TrueAsync("it waits", async () => (await _client.Barriers.GetAsync("broken")).Participants.Count == 1);
@@ -46,11 +51,11 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
 
         await _client.Barriers.BreakAsync("broken");
 
-        await Assert.ThrowsAsync<LockServiceException>(() => Eventually.CompletesAsync("it is sent away", waiting));
+        await Assert.ThrowsAsync<LockServiceException>(() => Eventually.CompletesAsync("the participant fails", waiting));
     }
 
     [Fact]
-    public async Task An_operator_lets_those_go_on_who_wait()
+    public async Task Open_releases_the_waiting_participants_and_break_fails_them()
     {
         var two = new ArriveRequest { Participant = "a", Parties = 2 };
         Assert.Null(await _client.Barriers.TryArriveAsync("opened", two with { WaitMs = 0 }));
@@ -60,12 +65,12 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
             Task<GenerationReply?> waiting = _client.Barriers.TryArriveAsync("opened", two);
             await Eventually.TrueAsync("a waits", async () => await _client.Barriers.ListAsync("opened").AnyAsync());
             await (isOpened ? _client.Barriers.OpenAsync("opened", "b is off") : _client.Barriers.BreakAsync("opened"));
-            Assert.Equal(isOpened ? 1 : null, (await Eventually.CompletesAsync("it is answered", waiting))?.Parties);
+            Assert.Equal(isOpened ? 1 : null, (await Eventually.CompletesAsync("the wait ends", waiting))?.Parties);
         }
     }
 
     [Fact]
-    public async Task One_computes_a_value_for_all()
+    public async Task Concurrent_callers_compute_a_value_once()
     {
         int computed = 0;
         async Task<JsonText> ComputeAsync(CancellationToken end)
@@ -74,26 +79,26 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
             return Json($"{Interlocked.Increment(ref computed)}");
         }
 
-        JsonText[] values = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => _client.Once.GetAsync("prices", ComputeAsync)));
+        JsonText[] values = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => _client.Once.GetOrComputeAsync("prices", ComputeAsync)));
         await _client.Once.RemoveAsync("prices");
-        JsonText next = await _client.Once.GetAsync("prices", ComputeAsync);
+        JsonText next = await _client.Once.GetOrComputeAsync("prices", ComputeAsync);
 
         Assert.All(values, value => Assert.Equal("1", value.ToString()));
         Assert.Equal("2", next.ToString());
     }
 
     [Fact]
-    public async Task When_a_computation_fails_the_next_one_is_asked_at_once()
+    public async Task Next_waiter_computes_the_value_if_the_first_fails()
     {
         var begun = new TaskCompletionSource();
         var failure = new TaskCompletionSource<JsonText>();
-        Task<JsonText> first = _client.Once.GetAsync("failing", _ =>
+        Task<JsonText> first = _client.Once.GetOrComputeAsync("failing", _ =>
         {
             begun.SetResult();
             return failure.Task;
         });
         await begun.Task;
-        Task<JsonText> second = _client.Once.GetAsync("failing", _ => Task.FromResult(Json("null")));
+        Task<JsonText> second = _client.Once.GetOrComputeAsync("failing", _ => Task.FromResult(Json("null")));
 
         failure.SetException(new InvalidDataException());
 
@@ -102,20 +107,20 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_fence_keeps_out_whoever_comes_late()
+    public async Task Fence_rejects_a_stale_token()
     {
         Assert.Equal(42, (await _client.Fences.PassAsync("archive", 42)).Highest);
         LockServiceException late = await Assert.ThrowsAsync<LockServiceException>(() => _client.Fences.PassAsync("archive", 41));
 
         Assert.Equal(42, Assert.IsType<StaleTokenProblem>(late.Problem).Highest);
-        Assert.Equal(42, (await _client.Fences.FindAsync("archive"))!.Highest);
+        Assert.Equal(42, (await _client.Fences.GetAsync("archive"))!.Highest);
         Assert.Equal("archive", (await _client.Fences.ListAsync("arch").SingleAsync()).Resource);
         Assert.True(await _client.Fences.RemoveAsync("archive"));
         Assert.False(await _client.Fences.RemoveAsync("archive"));
     }
 
     [Fact]
-    public async Task A_transaction_does_all_or_tells_which_operation_was_refused()
+    public async Task Transaction_is_atomic_and_identifies_the_rejected_operation()
     {
         await _client.Counters.SetAsync("stock", 1);
         var request = new TransactionRequest
@@ -143,7 +148,7 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
 
         Assert.True(done.Succeeded);
         Assert.Equal((CounterErrorCodes.OutOfRange, 1), (refused.Code, refused.Problem.Index));
-        Assert.Equal(1, (await _client.Queues.FindAsync("orders"))!.Ready);
+        Assert.Equal(1, (await _client.Queues.GetAsync("orders"))!.Ready);
         Assert.True(await _client.Queues.RemoveAsync("orders"));
         Assert.True(await _client.Counters.RemoveAsync("stock"));
     }
@@ -169,9 +174,9 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_value_is_followed_and_put_back()
+    public async Task Watcher_sees_writes_a_rollback_and_the_deletion()
     {
-        await using IAsyncEnumerator<ConfigBody?> seen = _client.Configuration.FollowAsync("colour").GetAsyncEnumerator();
+        await using IAsyncEnumerator<ConfigBody?> seen = _client.Configuration.WatchAsync("colour").GetAsyncEnumerator();
         Assert.Null(await NextAsync());
 
         await _client.Configuration.TryPutAsync("colour", "\"red\""u8.ToArray());

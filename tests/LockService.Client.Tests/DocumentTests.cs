@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
-using LockService.Contracts;
+using LockService.Contracts.Counters;
+using LockService.Contracts.RateLimits;
 using LockService.Testing;
 using Medallion.Threading;
 using Microsoft.Extensions.Configuration;
@@ -8,37 +9,37 @@ using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>The examples of docs/dotnet-client.md, run; one more test compares them with what stands there.</summary>
+/// <summary>Runs the examples of docs/guides/dotnet-client.md, and checks that the page matches this file.</summary>
 [Collection(SharedService.Name)]
-public sealed class DocumentTests(BrittleService service)
+public sealed class DocumentTests(ServiceFixture service)
 {
     private readonly List<long> _reports = [];
     private readonly List<int> _imported = [];
-    private readonly TaskCompletionSource<string> _sent = new();
+    private readonly TaskCompletionSource<Mail> _sent = new();
 
     [Fact]
     public async Task A_report_is_written_under_the_lock()
     {
-        string? refusal = await ReportAsync(service.Address, CancellationToken.None);
+        string? error = await ReportAsync(service.Address, CancellationToken.None);
 
-        Assert.Null(refusal);
+        Assert.Null(error);
         Assert.True(Assert.Single(_reports) > 0);
 
-        async Task<string?> ReportAsync(Uri url, CancellationToken cancellation)
+        async Task<string?> ReportAsync(Uri url, CancellationToken cancellationToken)
         {
             await using var client = new LockServiceClient(new LockServiceOptions { Url = url });
 
             await using LockHandle? handle = await client.Locks.TryAcquireAsync(
                 "report",
                 new LockOptions { Wait = TimeSpan.FromSeconds(10) },
-                cancellation
+                cancellationToken
             );
             if (handle is null)
             {
-                return "somebody else makes the report";
+                return "another process is writing the report";
             }
 
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, handle.Lost);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.Lost);
             await WriteReportAsync(handle.FencingToken, stop.Token);
             return null;
         }
@@ -54,44 +55,48 @@ public sealed class DocumentTests(BrittleService service)
         services.AddSingleton<ReportWriter>();
 
         await using ServiceProvider provider = services.BuildServiceProvider();
-        Assert.True(await provider.GetRequiredService<ReportWriter>().IsOursAsync());
+        Assert.True(await provider.GetRequiredService<ReportWriter>().TryWriteAsync());
     }
 
     [Fact]
     public async Task Programs_that_use_DistributedLock_change_the_provider()
     {
-        CancellationToken cancellation = CancellationToken.None;
+        CancellationToken cancellationToken = CancellationToken.None;
         await using LockServiceClient client = service.NewClient();
 
         IDistributedLockProvider locks = new DistributedLockProvider(client);
         await using (await locks.AcquireLockAsync("any name will do"))
         {
-            await WriteReportAsync(0, cancellation);
+            await WriteReportAsync(0, cancellationToken);
         }
 
         Assert.Equal([0], _reports);
     }
 
     [Fact]
-    public async Task Everything_else_is_held_alike()
+    public async Task Permits_leadership_and_membership_are_held()
     {
         using var stop = new CancellationTokenSource();
-        CancellationToken cancellation = stop.Token;
+        CancellationToken cancellationToken = stop.Token;
         await using LockServiceClient client = service.NewClient();
 
         await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync(
             "licences",
             new PermitOptions { Limit = 5 },
-            cancellation
+            cancellationToken
         );
 
-        await using LeadHandle? lead = await client.Elections.TryLeadAsync("scheduler", candidate: "node-3", cancellation: cancellation);
+        await using LeadershipHandle? leadership = await client.Elections.TryCampaignAsync(
+            "scheduler",
+            new CampaignOptions { Candidate = "node-3" },
+            cancellationToken
+        );
 
-        await using MemberHandle member = await client.Groups.JoinAsync("workers", "worker-3", cancellation: cancellation);
+        await using MemberHandle member = await client.Groups.JoinAsync("workers", "worker-3", cancellationToken: cancellationToken);
         Task sharing = member.ShareWorkAsync(
             64,
-            (partition, end) => ImportAsync(partition.Partition, partition.FencingToken, end),
-            cancellation
+            (partition, revoked) => ImportAsync(partition.Partition, partition.FencingToken, revoked),
+            cancellationToken
         );
 
         await Eventually.TrueAsync("all partitions are worked on", () =>
@@ -103,37 +108,37 @@ public sealed class DocumentTests(BrittleService service)
         });
         await stop.CancelAsync();
         await sharing;
-        Assert.True(permit!.IsHeld && lead!.IsHeld && member.IsHeld);
+        Assert.True(permit!.IsHeld && leadership!.IsHeld && member.IsHeld);
     }
 
     [Fact]
     public async Task A_message_is_sent()
     {
         using var stop = new CancellationTokenSource();
-        CancellationToken cancellation = stop.Token;
+        CancellationToken cancellationToken = stop.Token;
         await using LockServiceClient client = service.NewClient();
 
         Task work = WorkAsync();
 
-        Assert.Equal("""{"to":"ada"}""", await Eventually.CompletesAsync("the message is sent", _sent.Task));
+        Assert.Equal(new Mail("ada"), await Eventually.CompletesAsync("the message is sent", _sent.Task));
         await stop.CancelAsync();
         await work;
 
         async Task WorkAsync()
         {
-            await client.Queues.EnqueueAsync("mail", new JsonText("""{"to":"ada"}"""u8.ToArray()), cancellation);
+            await client.Queues.EnqueueAsync("mail", new Mail("ada"), cancellationToken);
 
-            await client.Queues.WorkAsync(
+            await client.Queues.ConsumeAsync<Mail>(
                 "mail",
-                (message, lost) => SendAsync(message.Body.ToString(), lost),
-                new WorkerOptions { Concurrency = 4 },
-                cancellation
+                (message, leaseLost) => SendAsync(message.Body, leaseLost),
+                new ConsumerOptions { Concurrency = 4 },
+                cancellationToken
             );
         }
     }
 
     [Fact]
-    public async Task A_limit_says_when_to_come_again()
+    public async Task Exhausted_rate_limit_reports_the_retry_delay()
     {
         await using LockServiceClient client = service.NewClient();
         for (int i = 0; i < 10; i++)
@@ -141,18 +146,18 @@ public sealed class DocumentTests(BrittleService service)
             Assert.Null(await SendSmsAsync(CancellationToken.None));
         }
 
-        Assert.StartsWith("come again in ", await SendSmsAsync(CancellationToken.None), StringComparison.Ordinal);
+        Assert.StartsWith("retry in ", await SendSmsAsync(CancellationToken.None), StringComparison.Ordinal);
 
-        async Task<string?> SendSmsAsync(CancellationToken cancellation)
+        async Task<string?> SendSmsAsync(CancellationToken cancellationToken)
         {
             TakeRateLimitReply taken = await client.RateLimits.TakeAsync(
                 "sms",
                 new TakeRateLimitRequest { Limit = 10, WindowMs = 60_000 },
-                cancellation
+                cancellationToken
             );
             if (!taken.Allowed)
             {
-                return $"come again in {taken.RetryAfterMs} ms";
+                return $"retry in {taken.RetryAfterMs} ms";
             }
 
             return null;
@@ -162,22 +167,22 @@ public sealed class DocumentTests(BrittleService service)
     [Fact]
     public async Task One_level_is_listed()
     {
-        CancellationToken cancellation = CancellationToken.None;
+        CancellationToken cancellationToken = CancellationToken.None;
         await using LockServiceClient client = service.NewClient();
-        await client.Counters.SetAsync("shop/visitors", 2, cancellation);
-        await client.Counters.SetAsync("shop/orders/2026", 1, cancellation);
+        await client.Counters.SetAsync("shop/visitors", 2, cancellationToken);
+        await client.Counters.SetAsync("shop/orders/2026", 1, cancellationToken);
         var seen = new List<string>();
 
-        await foreach (LevelEntry<CounterReply> one in client.Counters.ListAsync("shop/").OneLevelAsync(cancellation))
+        await foreach (LevelEntry<CounterReply> entry in client.Counters.ListAsync("shop/").OneLevelAsync(cancellationToken))
         {
-            seen.Add(one.Prefix ?? $"{one.Item!.Name} is {one.Item.Value}");
+            seen.Add(entry.Prefix ?? $"{entry.Item!.Name} is {entry.Item.Value}");
         }
 
         Assert.Equal(["shop/orders/", "shop/visitors is 2"], seen);
     }
 
     [Fact]
-    public void The_configuration_says_where_the_service_is()
+    public void Configuration_source_is_added()
     {
         var configuration = new ConfigurationBuilder();
 
@@ -187,11 +192,11 @@ public sealed class DocumentTests(BrittleService service)
     }
 
     [Fact]
-    public void A_program_can_start_while_the_service_is_away()
+    public void Optional_configuration_source_with_a_cache_file_is_added()
     {
         var configuration = new ConfigurationBuilder();
 
-        configuration.AddLockService(prefix: "shop.", optional: true, savedTo: "shop-values.json");
+        configuration.AddLockService(prefix: "shop.", optional: true, cacheFile: "shop-values.json");
 
         Assert.Single(configuration.Sources);
     }
@@ -199,21 +204,23 @@ public sealed class DocumentTests(BrittleService service)
     [Fact]
     public async Task The_examples_of_the_document_are_those_of_these_tests()
     {
-        string document = await File.ReadAllTextAsync(Repository.File("docs/dotnet-client.md"));
-        string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/DocumentTests.cs")));
+        string document = await File.ReadAllTextAsync(Repository.File("docs/guides/dotnet-client.md"));
+        string tests = CodeText.WithoutLayout(
+            await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/DocumentTests.cs"))
+        );
 
         string[] examples =
         [
-            .. Regex.Matches(document, "```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => Flush(block.Groups[1].Value)),
+            .. Regex
+                .Matches(document, "```csharp\n(.*?)```", RegexOptions.Singleline)
+                .Select(block => CodeText.WithoutLayout(block.Groups[1].Value)),
         ];
 
         Assert.Equal(10, examples.Length);
         Assert.All(examples, example => Assert.Contains(example, tests, StringComparison.Ordinal));
     }
 
-    private static string Flush(string code) => string.Join('\n', code.Split('\n').Select(line => line.Trim()));
-
-    private Task WriteReportAsync(long fencingToken, CancellationToken cancellation)
+    private Task WriteReportAsync(long fencingToken, CancellationToken cancellationToken)
     {
         _reports.Add(fencingToken);
         return Task.CompletedTask;
@@ -229,15 +236,17 @@ public sealed class DocumentTests(BrittleService service)
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end);
     }
 
-    private Task SendAsync(string message, CancellationToken lost)
+    private Task SendAsync(Mail message, CancellationToken lost)
     {
         _sent.TrySetResult(message);
         return Task.CompletedTask;
     }
 
+    private sealed record Mail(string To);
+
     internal sealed class ReportWriter(Locks locks)
     {
-        public async Task<bool> IsOursAsync()
+        public async Task<bool> TryWriteAsync()
         {
             await using LockHandle? handle = await locks.TryAcquireAsync("report");
             return handle is not null;

@@ -1,18 +1,18 @@
 using System.Net.Sockets;
-using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>Locks of a real service, over a network that fails.</summary>
+/// <summary>Locks against a real service, over a network that fails.</summary>
 [Collection(SharedService.Name)]
-public sealed class LockTests(BrittleService service)
+public sealed class LockTests(ServiceFixture service)
 {
     private static readonly LockOptions s_short = new() { Ttl = TimeSpan.FromSeconds(2) };
 
     [Fact]
-    public async Task A_lock_is_one_holders_until_it_is_disposed()
+    public async Task Lock_is_exclusive_until_its_handle_is_disposed()
     {
         await using LockServiceClient client = service.NewClient();
         await using LockServiceClient other = service.NewClient();
@@ -28,7 +28,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task Whoever_needs_a_lock_that_is_held_learns_by_whom()
+    public async Task Acquire_of_a_held_lock_reports_the_holder()
     {
         await using LockServiceClient client = service.NewClient();
         await using LockHandle held = await client.Locks.AcquireAsync("needed");
@@ -39,7 +39,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task What_a_client_held_is_lost_once_the_client_has_given_it_back()
+    public async Task Disposing_the_client_marks_its_handles_as_lost()
     {
         LockServiceClient client = service.NewClient();
         LockHandle held = await client.Locks.AcquireAsync("outlived");
@@ -65,7 +65,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_waiter_gets_the_lock_when_it_is_given_back()
+    public async Task Waiter_acquires_the_lock_when_it_is_released()
     {
         await using LockServiceClient client = service.NewClient();
         LockHandle held = (await client.Locks.TryAcquireAsync("wait"))!;
@@ -79,7 +79,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_holder_shares_its_lock_and_takes_it_alone_when_the_others_have_left()
+    public async Task Holder_downgrades_and_upgrades_after_the_other_readers_release()
     {
         await using LockServiceClient client = service.NewClient();
         await using LockServiceClient other = service.NewClient();
@@ -97,7 +97,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_lock_with_a_minimum_hold_is_closed_after_its_release_unless_it_is_reopened()
+    public async Task Minimum_hold_outlasts_the_release_unless_the_lock_is_reopened()
     {
         await using LockServiceClient client = service.NewClient();
         var once = new LockOptions { MinHold = TimeSpan.FromDays(1) };
@@ -112,10 +112,10 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_lock_whose_grant_comes_too_late_to_be_of_use_is_not_closed_for_its_minimum_hold()
+    public async Task Grant_that_arrives_too_late_does_not_start_a_minimum_hold()
     {
         var ttl = TimeSpan.FromSeconds(10);
-        using var late = new LateAnswer("/acquire", ttl * 0.55);
+        using var late = new LateResponse("/acquire", ttl * 0.55);
         await using LockServiceClient client = service.NewClient(late);
 
         await using LockHandle? held = await client.Locks.TryAcquireAsync(
@@ -129,12 +129,12 @@ public sealed class LockTests(BrittleService service)
             }
         );
 
-        Assert.True(late.HasCome);
+        Assert.True(late.WasDelayed);
         Assert.NotNull(held);
     }
 
     [Fact]
-    public async Task All_that_a_process_holds_is_renewed_in_one_request()
+    public async Task Leases_of_one_client_are_renewed_in_batches()
     {
         using var renewals = new SeenRenewals();
         await using LockServiceClient client = service.NewClient(renewals);
@@ -153,7 +153,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_holder_that_is_cut_off_knows_it_before_anybody_else_can_have_the_lock()
+    public async Task Partitioned_holder_is_notified_before_another_client_acquires_the_lock()
     {
         await using LockServiceClient client = service.NewClient();
         await using var other = new LockServiceClient(new LockServiceOptions { Url = service.Process.Address });
@@ -181,7 +181,7 @@ public sealed class LockTests(BrittleService service)
     public async Task A_lock_outlives_a_restart_of_the_service()
     {
         await using LockServiceClient client = service.NewClient();
-        // A restart that takes longer than the lease loses the lock, and rightly so.
+        // The TTL is long, because a restart that outlasts it would correctly lose the lock.
         await using LockHandle held = (await client.Locks.TryAcquireAsync("restart", new LockOptions { Ttl = TimeSpan.FromHours(1) }))!;
 
         await service.RestartAsync();
@@ -192,7 +192,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task Whoever_leaves_the_line_holds_nothing_afterwards()
+    public async Task Cancellation_that_races_with_the_grant_leaves_the_lock_free()
     {
         await using LockServiceClient client = service.NewClient();
         LockHandle held = (await client.Locks.TryAcquireAsync("leave"))!;
@@ -200,7 +200,7 @@ public sealed class LockTests(BrittleService service)
         Task<LockHandle?> waiting = client.Locks.TryAcquireAsync("leave", new LockOptions { Wait = Timeout.InfiniteTimeSpan }, stop.Token);
         await Eventually.TrueAsync("it waits", async () => (await client.Locks.GetAsync("leave")).QueueLength == 1);
 
-        // At the same moment: it may have been granted already.
+        // The cancellation races with the grant.
         Task released = held.DisposeAsync().AsTask();
         await stop.CancelAsync();
 
@@ -218,21 +218,21 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_broken_lock_is_lost()
+    public async Task Force_released_lock_is_lost()
     {
         await using LockServiceClient client = service.NewClient();
         await using LockHandle held = (await client.Locks.TryAcquireAsync("broken", s_short))!;
 
         await client.Locks.ForceReleaseAsync("broken", "a test");
 
-        await Eventually.TrueAsync("the holder knows", () => held.Lost.IsCancellationRequested);
+        await Eventually.TrueAsync("the holder is notified", () => held.Lost.IsCancellationRequested);
         Assert.Equal(TimeSpan.Zero, held.Remaining > TimeSpan.Zero ? held.Remaining : TimeSpan.Zero);
     }
 
     [Fact]
-    public async Task Holders_hear_at_once_that_something_was_taken_from_them_through_one_stream_for_all()
+    public async Task One_revocation_stream_notifies_all_holders_immediately()
     {
-        // The next renewal is hours away.
+        // The next renewal is hours away, so only the revocation stream can notify the holders.
         var day = new LockOptions { Ttl = TimeSpan.FromHours(24) };
         using var streams = new SeenStreams();
         await using LockServiceClient client = service.NewClient(streams);
@@ -270,9 +270,7 @@ public sealed class LockTests(BrittleService service)
     public async Task Events_begin_with_the_state_and_outlive_a_broken_connection()
     {
         await using LockServiceClient client = service.NewClient();
-        await using IAsyncEnumerator<ServiceEvent<LockReply, LockEventReply>> events = client
-            .Locks.FollowAsync("told")
-            .GetAsyncEnumerator();
+        await using IAsyncEnumerator<ServiceEvent<LockReply, LockEventReply>> events = client.Locks.WatchAsync("told").GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
         Assert.False(events.Current.State!.Held);
 
@@ -286,7 +284,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_service_that_stays_away_is_an_exception_that_says_so()
+    public async Task Refused_connection_fails_as_unreachable()
     {
         await using var client = new LockServiceClient(
             new LockServiceOptions { Url = new Uri($"http://127.0.0.1:{FreePort.Next()}"), RetryTimeout = TimeSpan.FromSeconds(1) }
@@ -298,7 +296,7 @@ public sealed class LockTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_connection_that_is_reset_as_soon_as_it_is_made_does_not_end_a_call()
+    public async Task Connection_reset_during_connect_is_retried()
     {
         using var reset = new ResetOnce();
         await using LockServiceClient client = service.NewClient(reset);
@@ -308,7 +306,7 @@ public sealed class LockTests(BrittleService service)
         Assert.NotNull(held);
     }
 
-    /// <summary>Fails the first request as .NET does then.</summary>
+    /// <summary>Fails the first request with the exception that .NET throws for a reset during connect.</summary>
     private sealed class ResetOnce() : DelegatingHandler(new SocketsHttpHandler())
     {
         private int _requests;
@@ -337,22 +335,21 @@ public sealed class LockTests(BrittleService service)
         }
     }
 
-    /// <summary>Keeps what is sent to renew leases.</summary>
-    /// <summary>Holds back the first answer to such a request.</summary>
-    private sealed class LateAnswer(string path, TimeSpan time) : DelegatingHandler(new SocketsHttpHandler())
+    /// <summary>Delays the first response to requests with the given path.</summary>
+    private sealed class LateResponse(string path, TimeSpan time) : DelegatingHandler(new SocketsHttpHandler())
     {
-        internal bool HasCome { get; private set; }
+        internal bool WasDelayed { get; private set; }
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            HttpResponseMessage answer = await base.SendAsync(request, cancellationToken);
-            if (!HasCome && request.RequestUri!.AbsolutePath.EndsWith(path, StringComparison.Ordinal))
+            HttpResponseMessage response = await base.SendAsync(request, cancellationToken);
+            if (!WasDelayed && request.RequestUri!.AbsolutePath.EndsWith(path, StringComparison.Ordinal))
             {
-                HasCome = true;
+                WasDelayed = true;
                 await Task.Delay(time, TimeProvider.System, cancellationToken);
             }
 
-            return answer;
+            return response;
         }
     }
 

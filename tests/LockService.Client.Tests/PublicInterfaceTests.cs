@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>What programs can use of the package is in a file, so that nobody changes it without seeing it. The contract that goes with it is guarded by openapi.yaml.</summary>
+/// <summary>Compares the package's public API with a committed snapshot, so that changes show up in review.</summary>
 public sealed class PublicInterfaceTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class PublicInterfaceTests
 
         Assert.True(
             await File.ReadAllTextAsync(committed) == actual,
-            "PublicInterface.txt is stale: if programs that use the package can go on as they are, run this test with UPDATE_PUBLIC_INTERFACE=1 in the environment and commit the file."
+            "PublicInterface.txt is stale: if the API change is intended, run this test with UPDATE_PUBLIC_INTERFACE=1 in the environment and commit the file."
         );
     }
 }

@@ -8,21 +8,24 @@ using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>The examples of the package's README, run; but for the first one, which a test of the package itself runs.</summary>
+/// <summary>Runs the examples of the package's README. The first one is run by <c>DotnetPackageTests</c>.</summary>
 [Collection(SharedService.Name)]
-public sealed class ReadmeTests(BrittleService service)
+public sealed class ReadmeTests(ServiceFixture service)
 {
     [Fact]
-    public async Task A_program_gets_its_parts_and_tells_whether_the_service_is_there()
+    public async Task Health_check_reports_whether_the_service_is_reachable()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
 
-        builder.Services.AddLockService(options => options.Url = new Uri("http://localhost:8080"));
+        builder.Services.AddLockService();
+        builder.Services.AddHostedService<Cleanup>();
+        builder.Services.AddHostedService<MailConsumer>();
         builder.Services.AddHealthChecks().AddCheck<LockServiceHealthCheck>("lockservice");
 
         builder.Services.Configure<LockServiceOptions>(options => options.Url = service.Address);
         await using ServiceProvider services = builder.Services.BuildServiceProvider();
+        Assert.Single(services.GetServices<IHostedService>().OfType<Cleanup>());
         HealthCheckService health = services.GetRequiredService<HealthCheckService>();
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
 
@@ -31,6 +34,33 @@ public sealed class ReadmeTests(BrittleService service)
         HealthReport away = await health.CheckHealthAsync();
         service.Link.Admit();
         Assert.Equal(HealthStatus.Unhealthy, away.Status);
+    }
+
+    [Fact]
+    public Task Hosted_leader_and_consumer_survive_an_outage_longer_than_the_retry_timeout() =>
+        SurviveOutageAsync(retryTimeout: TimeSpan.FromSeconds(1), outage: TimeSpan.FromSeconds(3));
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Hosted_leader_and_consumer_survive_a_70_second_outage_with_default_options() =>
+        SurviveOutageAsync(new LockServiceOptions().RetryTimeout, outage: TimeSpan.FromSeconds(70));
+
+    [Fact]
+    public async Task Function_runs_under_the_lock()
+    {
+        await using LockServiceClient client = service.NewClient();
+        bool wasHeld = false;
+
+        await client.Locks.WithLockAsync(
+            "report",
+            (handle, cancellationToken) => WriteReportAsync(handle.FencingToken, cancellationToken),
+            new LockOptions { Wait = TimeSpan.FromSeconds(10) }
+        );
+
+        Assert.True(wasHeld);
+        Assert.False((await client.Locks.GetAsync("report")).Held);
+
+        async Task WriteReportAsync(long token, CancellationToken stop) => wasHeld = await client.Locks.VerifyAsync("report", token, stop);
     }
 
     [Fact]
@@ -56,12 +86,12 @@ public sealed class ReadmeTests(BrittleService service)
     }
 
     [Fact]
-    public async Task A_test_plays_the_loss_of_a_lock_without_a_service()
+    public async Task Fake_handle_simulates_the_loss_of_a_lock()
     {
         using var loss = new CancellationTokenSource();
         var writer = new ReportWriter(new FakeLocks(new LockHandle("report", fencingToken: 7, lost: loss.Token)));
         Assert.Equal("with 7", await writer.WriteAsync());
-        await loss.CancelAsync(); // What does your program do when it loses the lock?
+        await loss.CancelAsync(); // Simulates the loss of the lock.
 
         await Assert.ThrowsAsync<LeaseLostException>(writer.WriteAsync);
     }
@@ -70,21 +100,67 @@ public sealed class ReadmeTests(BrittleService service)
     public async Task The_examples_of_the_readme_are_those_of_these_tests()
     {
         string readme = await File.ReadAllTextAsync(Repository.File("src/LockService.Client/README.md"));
-        string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/ReadmeTests.cs")));
+        string tests = CodeText.WithoutLayout(
+            await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/ReadmeTests.cs"))
+        );
 
         string[] examples =
         [
             .. Regex
                 .Matches(readme, "```csharp\n(.*?)```", RegexOptions.Singleline)
                 .Skip(1)
-                .SelectMany(block => Flush(block.Groups[1].Value).Split('\n')),
+                .SelectMany(block => block.Groups[1].Value.Split('\n'))
+                .Select(line => CodeText.WithoutLayout(line).TrimEnd(',')),
         ];
 
         Assert.NotEmpty(examples);
         Assert.All(examples, line => Assert.Contains(line, tests, StringComparison.Ordinal));
     }
 
-    private static string Flush(string code) => string.Join('\n', code.Split('\n').Select(line => line.Trim()));
+    private async Task SurviveOutageAsync(TimeSpan retryTimeout, TimeSpan outage)
+    {
+        await using var observer = new LockServiceClient(new LockServiceOptions { Url = service.Process.Address });
+        LeadershipHandle rival = await observer.Elections.CampaignAsync("cleanup", new CampaignOptions { Candidate = "rival" });
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddLockService(options => (options.Url, options.RetryTimeout) = (service.Address, retryTimeout));
+        builder.Services.AddHostedService<Cleanup>().AddHostedService<MailConsumer>();
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await Eventually.TrueAsync("the host stands by", async () => (await observer.Elections.GetAsync("cleanup")).Candidates.Count == 1);
+
+        await service.SimulateOutageAsync(outage);
+        await rival.DisposeAsync();
+        await observer.Queues.EnqueueAsync("mail", new Mail("ada"));
+
+        await Eventually.TrueAsync("the host leads", async () => (await observer.Elections.GetAsync("cleanup")).Leader?.Term > rival.Term);
+        await Eventually.TrueAsync("the mail is sent", async () => await observer.Queues.GetAsync("mail") is { Ready: 0, Leased: 0 });
+        Assert.False(host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
+        await host.StopAsync();
+        Assert.Null((await observer.Elections.GetAsync("cleanup")).Leader);
+    }
+
+    private sealed class Cleanup(Elections elections) : LeaderService(elections, "cleanup")
+    {
+        protected override async Task ExecuteAsLeaderAsync(LeadershipHandle leadership, CancellationToken cancellationToken)
+        {
+            using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                Console.WriteLine($"Cleaning up in term {leadership.Term}");
+            }
+        }
+    }
+
+    private sealed record Mail(string To);
+
+    private sealed class MailConsumer(Queues queues) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            queues.ConsumeAsync<Mail>("mail", SendAsync, new ConsumerOptions { Concurrency = 4 }, stoppingToken);
+
+        private static async Task SendAsync(QueueMessage<Mail> message, CancellationToken leaseLost) =>
+            await Console.Out.WriteLineAsync($"Sending to {message.Body.To}");
+    }
 
     private sealed class ReportWriter(Locks locks)
     {
@@ -98,8 +174,11 @@ public sealed class ReadmeTests(BrittleService service)
 
     private sealed class FakeLocks(LockHandle handle) : Locks
     {
-        public override Task<LockHandle> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
-            Task.FromResult(handle);
+        public override Task<LockHandle> AcquireAsync(
+            string name,
+            LockOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => Task.FromResult(handle);
     }
 
     private sealed class SeenHosts : DelegatingHandler

@@ -1,15 +1,22 @@
 using System.Collections.Concurrent;
 using System.Text;
 using LockService.Contracts;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Groups;
+using LockService.Contracts.Queues;
+using LockService.Contracts.RateLimits;
+using LockService.Contracts.Schedules;
+using LockService.Contracts.Semaphores;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;
 
 namespace LockService.Client.Tests;
 
-/// <summary>Everything but locks, each on a real service.</summary>
+/// <summary>The primitives other than locks, against a real service.</summary>
 [Collection(SharedService.Name)]
-public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
+public sealed class ResourceTests(ServiceFixture service) : IAsyncLifetime
 {
     private readonly LockServiceClient _client = service.NewClient();
 
@@ -18,18 +25,18 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     public async Task DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public async Task No_more_permits_are_out_than_there_are()
+    public async Task Semaphore_grants_at_most_its_limit()
     {
         var two = new PermitOptions { Limit = 2 };
         await using PermitHandle? first = await _client.Semaphores.TryAcquireAsync("gate", two);
         await using PermitHandle? second = await _client.Semaphores.TryAcquireAsync("gate", two);
 
         Assert.Null(await _client.Semaphores.TryAcquireAsync("gate", two));
-        Assert.Equal(0, (await _client.Semaphores.FindAsync("gate"))!.Available);
+        Assert.Equal(0, (await _client.Semaphores.GetAsync("gate"))!.Available);
     }
 
     [Fact]
-    public async Task A_holder_is_told_which_members_of_a_pool_are_its_own()
+    public async Task Pool_handle_lists_its_members()
     {
         await _client.Semaphores.SetAsync("pool", new SetSemaphoreRequest { Members = ["gpu-0", "gpu-1"] });
 
@@ -41,15 +48,18 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     [Fact]
     public async Task A_leader_proclaims_and_names_its_successor()
     {
-        await using LeadHandle? lead = await _client.Elections.TryLeadAsync("chief", "a");
-        Task<LeadHandle?> second = _client.Elections.TryLeadAsync("chief", "b", new CandidateOptions { Wait = Timeout.InfiniteTimeSpan });
-        await Eventually.TrueAsync("b stands", async () => (await _client.Elections.GetAsync("chief")).Candidates.Contains("b"));
+        await using LeadershipHandle? lead = await _client.Elections.TryCampaignAsync("chief", new CampaignOptions { Candidate = "a" });
+        Task<LeadershipHandle?> second = _client.Elections.TryCampaignAsync(
+            "chief",
+            new CampaignOptions { Candidate = "b", Wait = Timeout.InfiniteTimeSpan }
+        );
+        await Eventually.TrueAsync("b is a candidate", async () => (await _client.Elections.GetAsync("chief")).Candidates.Contains("b"));
 
         await lead!.ProclaimAsync(new JsonText("{\"port\":7001}"u8.ToArray()));
         ElectionReply seen = await _client.Elections.GetAsync("chief");
         await lead.ResignAsync("b");
 
-        await using LeadHandle? next = await Eventually.CompletesAsync("b leads", second);
+        await using LeadershipHandle? next = await Eventually.CompletesAsync("b leads", second);
         Assert.Equal("{\"port\":7001}", seen.Leader!.Value.ToString());
         Assert.True(next!.Term > lead.Term);
         Assert.False(lead.IsHeld);
@@ -68,11 +78,13 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
 
         ScheduleReply set = await _client.Schedules.SetAsync("nightly", request);
 
-        Assert.Equal(set.NextAt, (await _client.Schedules.FindAsync("nightly"))!.NextAt);
+        Assert.Equal(set.NextAt, (await _client.Schedules.GetAsync("nightly"))!.NextAt);
         Assert.Equal("nightly", (await _client.Schedules.ListAsync("night").SingleAsync()).Name);
+        Assert.Equal("paused", (await _client.Schedules.PauseAsync("nightly")).State);
+        Assert.Equal("active", (await _client.Schedules.ResumeAsync("nightly")).State);
         Assert.True(await _client.Schedules.RemoveAsync("nightly"));
         Assert.False(await _client.Schedules.RemoveAsync("nightly"));
-        Assert.Null(await _client.Schedules.FindAsync("nightly"));
+        Assert.Null(await _client.Schedules.GetAsync("nightly"));
     }
 
     [Fact]
@@ -106,24 +118,24 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_comes_back_when_its_handler_fails_and_is_done_once_it_succeeds()
+    public async Task Message_is_redelivered_after_a_failure_and_acknowledged_after_a_success()
     {
         await _client.Queues.EnqueueAsync("mail", new JsonText("{\"to\":\"ada\"}"u8.ToArray()));
         var deliveries = new ConcurrentQueue<(int Count, string Body)>();
         using var stop = new CancellationTokenSource();
 
-        Task work = _client.Queues.WorkAsync(
+        Task work = _client.Queues.ConsumeAsync(
             "mail",
             (message, _) =>
             {
                 deliveries.Enqueue((message.DeliveryCount, message.Body.ToString()));
                 return message.DeliveryCount == 1 ? throw new InvalidOperationException("The first attempt fails.") : Task.CompletedTask;
             },
-            new WorkerOptions { Concurrency = 3, FirstPause = TimeSpan.FromMilliseconds(50) },
+            new ConsumerOptions { Concurrency = 3, RetryDelay = TimeSpan.FromMilliseconds(50) },
             stop.Token
         );
         await Eventually.TrueAsync("the queue is empty", async () =>
-            await _client.Queues.FindAsync("mail") is { Ready: 0, Delayed: 0, Leased: 0 }
+            await _client.Queues.GetAsync("mail") is { Ready: 0, Delayed: 0, Leased: 0 }
         );
         await stop.CancelAsync();
         await Eventually.CompletesAsync("the worker ends", work);
@@ -132,14 +144,14 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_stays_a_handlers_own_for_as_long_as_it_works()
+    public async Task Message_lease_is_extended_while_the_handler_runs()
     {
         await _client.Queues.EnqueueAsync("long", new JsonText("1"u8.ToArray()));
         int deliveries = 0;
         using var stop = new CancellationTokenSource();
-        var options = new WorkerOptions { Concurrency = 2, Lease = TimeSpan.FromSeconds(1) };
+        var options = new ConsumerOptions { Concurrency = 2, Lease = TimeSpan.FromSeconds(1) };
 
-        Task work = _client.Queues.WorkAsync(
+        Task work = _client.Queues.ConsumeAsync(
             "long",
             async (_, lost) =>
             {
@@ -150,7 +162,7 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
             stop.Token
         );
         await Eventually.TrueAsync("it is done", async () =>
-            deliveries > 0 && await _client.Queues.FindAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 }
+            deliveries > 0 && await _client.Queues.GetAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 }
         );
         await stop.CancelAsync();
         await work;
@@ -159,7 +171,7 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_goes_on_when_the_service_was_away_for_longer_than_its_calls_are_patient()
+    public async Task Consumer_survives_an_outage_longer_than_the_retry_timeout()
     {
         var retryTimeout = TimeSpan.FromSeconds(1);
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, RetryTimeout = retryTimeout });
@@ -167,14 +179,14 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
         using var stop = new CancellationTokenSource();
         service.Link.Refuse();
 
-        Task work = client.Queues.WorkAsync(
+        Task work = client.Queues.ConsumeAsync(
             "patient",
             (_, _) =>
             {
                 handled.TrySetResult();
                 return Task.CompletedTask;
             },
-            cancellation: stop.Token
+            cancellationToken: stop.Token
         );
         long start = TimeProvider.System.GetTimestamp();
         await Eventually.TrueAsync("a call has given up", () => TimeProvider.System.GetElapsedTime(start) > retryTimeout * 3);
@@ -187,7 +199,7 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_increment_whose_answer_is_lost_happens_once()
+    public async Task Increment_whose_response_is_lost_applies_once()
     {
         for (int i = 0; i < 20; i++)
         {
@@ -196,11 +208,11 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
             await call;
         }
 
-        Assert.Equal(20, (await _client.Counters.FindAsync("lossy"))!.Value);
+        Assert.Equal(20, (await _client.Counters.GetAsync("lossy"))!.Value);
     }
 
     [Fact]
-    public async Task A_rate_limit_is_taken_from_given_back_to_and_reset()
+    public async Task Rate_limit_supports_take_give_back_and_reset()
     {
         var ten = new TakeRateLimitRequest
         {
@@ -214,15 +226,15 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
         Assert.InRange(refused.RetryAfterMs, 1, 600_000);
 
         await _client.RateLimits.GiveBackAsync("calls", 3);
-        Assert.Equal(3, (await _client.RateLimits.FindAsync("calls"))!.Remaining);
+        Assert.Equal(3, (await _client.RateLimits.GetAsync("calls"))!.Remaining);
         Assert.Contains(await _client.RateLimits.ListAsync("calls").ToListAsync(), one => one.Name == "calls");
 
         await _client.RateLimits.ResetAsync("calls", "a test");
-        Assert.Null(await _client.RateLimits.FindAsync("calls"));
+        Assert.Null(await _client.RateLimits.GetAsync("calls"));
     }
 
     [Fact]
-    public async Task Names_are_written_as_they_are()
+    public async Task Unicode_names_with_slashes_need_no_escaping()
     {
         const string Name = "équipe/ключ:1/x";
         await using LockHandle? held = await _client.Locks.TryAcquireAsync(Name);
@@ -232,10 +244,10 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
             Assert.Equal([Name, $"{Name}/2"], await _client.Locks.ListAsync("équipe/").Select(one => one.Name).ToListAsync());
         }
 
-        // Many calls at a time share a socket.
+        // This much concurrency can switch the client to its WebSocket.
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => _client.Counters.IncrementAsync(Name)));
-        Assert.Equal(50, (await _client.Counters.FindAsync(Name))!.Value);
-        await Assert.ThrowsAsync<ArgumentException>(() => _client.Counters.FindAsync("a/../b"));
+        Assert.Equal(50, (await _client.Counters.GetAsync(Name))!.Value);
+        await Assert.ThrowsAsync<ArgumentException>(() => _client.Counters.GetAsync("a/../b"));
     }
 
     [Fact]
@@ -254,7 +266,7 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Configuration_of_a_program_follows_the_service()
+    public async Task Configuration_provider_reloads_after_a_change()
     {
         await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"a","ports":[25,587]}}"""));
         await _client.Configuration.TryPutAsync("shop.banner", Encoding.UTF8.GetBytes("Hello"), contentType: "text/plain");
@@ -267,17 +279,17 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
         service.Link.Cut();
         await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"b"}}"""));
 
-        await Eventually.TrueAsync("the program knows the new value", () => read["mail:host"] == "b" && read["mail:ports:1"] is null);
+        await Eventually.TrueAsync("the new value is loaded", () => read["mail:host"] == "b" && read["mail:ports:1"] is null);
     }
 
     [Fact]
-    public async Task A_value_of_many_megabytes_is_put_and_read_as_any_other()
+    public async Task Value_of_five_megabytes_round_trips()
     {
         byte[] body = Encoding.UTF8.GetBytes($$"""{"text":"{{new string('x', 5_000_000)}}","last":7}""");
 
         Assert.Equal(body.Length, (await _client.Configuration.TryPutAsync("large", body))!.Size);
 
-        Assert.Equal(body, (await _client.Configuration.FindAsync("large"))!.Bytes);
+        Assert.Equal(body, (await _client.Configuration.GetAsync("large"))!.Bytes);
         IConfigurationRoot read = new ConfigurationBuilder()
             .AddLockService("large", new LockServiceOptions { Url = service.Address })
             .Build();
@@ -286,15 +298,15 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_key_is_changed_only_if_it_is_as_expected()
+    public async Task Conditional_put_requires_a_matching_ETag()
     {
         Assert.NotNull(await _client.Configuration.TryPutAsync("flag", "1"u8.ToArray(), condition: ""));
         Assert.Null(await _client.Configuration.TryPutAsync("flag", "2"u8.ToArray(), condition: ""));
-        ConfigBody body = (await _client.Configuration.FindAsync("flag"))!;
+        ConfigBody body = (await _client.Configuration.GetAsync("flag"))!;
 
-        Assert.NotNull(await _client.Configuration.TryPutAsync("flag", "3"u8.ToArray(), condition: body.Tag));
-        Assert.Null(await _client.Configuration.TryPutAsync("flag", "4"u8.ToArray(), condition: body.Tag));
+        Assert.NotNull(await _client.Configuration.TryPutAsync("flag", "3"u8.ToArray(), condition: body.ETag));
+        Assert.Null(await _client.Configuration.TryPutAsync("flag", "4"u8.ToArray(), condition: body.ETag));
         Assert.True(await _client.Configuration.RemoveAsync("flag"));
-        Assert.Null(await _client.Configuration.FindAsync("flag"));
+        Assert.Null(await _client.Configuration.GetAsync("flag"));
     }
 }

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Console.Tests;
 
-/// <summary>One service, which asks its callers who they are, and one browser for all tests.</summary>
+/// <summary>A service with authentication enabled, and a browser, shared by all tests.</summary>
 public sealed class ConsoleFixture : IAsyncLifetime
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-console-");
@@ -13,23 +13,23 @@ public sealed class ConsoleFixture : IAsyncLifetime
     private IPlaywright _playwright = null!;
     private IBrowser _browser = null!;
 
-    /// <summary>May do everything.</summary>
+    /// <summary>Has the admin permission on everything.</summary>
     internal Operator Ada { get; } = new("ada", "admin *");
 
-    /// <summary>May only look.</summary>
+    /// <summary>Has only the read permission.</summary>
     internal Operator Bob { get; } = new("bob", "read *");
 
     /// <summary>The service's wall clock.</summary>
-    internal PicturedClock Clock { get; private set; } = null!;
+    internal ScreenshotClock Clock { get; private set; } = null!;
 
-    /// <summary>The way from the browser to the service.</summary>
+    /// <summary>A TCP proxy between the browser and the service, for simulating outages.</summary>
     internal Link Link { get; private set; } = null!;
 
     public async Task InitializeAsync()
     {
         string keys = Path.Combine(_directory.FullName, "principals.json");
         await File.WriteAllTextAsync(keys, JsonSerializer.Serialize(new { principals = new[] { Ada.Entry, Bob.Entry } }));
-        Clock = new PicturedClock(_directory.FullName);
+        Clock = new ScreenshotClock(_directory.FullName);
         Clock.Set(TimeSpan.Zero);
         _service = await ServiceProcess.StartAsync(
             ServiceProcess.BuiltAssembly,
@@ -39,13 +39,15 @@ public sealed class ConsoleFixture : IAsyncLifetime
                 $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}",
                 $"--LockService:KeyFile={keys}",
                 "--LockService:StoreDeadlineMs=20000",
+                // The service also serves its paths without the prefix, and most tests use those.
+                "--LockService:PathBase=/shard-a",
             ]
         );
         await _service.ReadyAsync();
         Ada.Http = Bob.Http = _service.Http;
         Link = new Link(_service.Address.Port);
         _playwright = await Playwright.CreateAsync();
-        // Debian's own browser: none is downloaded.
+        // Use the installed Chromium instead of downloading one.
         _browser = await _playwright.Chromium.LaunchAsync(
             new() { ExecutablePath = Environment.GetEnvironmentVariable("LOCKSERVICE_CHROMIUM") ?? "/usr/bin/chromium" }
         );
@@ -60,10 +62,13 @@ public sealed class ConsoleFixture : IAsyncLifetime
         _directory.Delete(recursive: true);
     }
 
-    /// <summary>Opens the console in a window of its own.</summary>
+    /// <summary>Opens a blank page whose requests carry no API key.</summary>
+    internal Task<IPage> NewPageAsync(BrowserNewPageOptions options) => _browser.NewPageAsync(options);
+
+    /// <summary>Opens the console in a new browser context.</summary>
     /// <param name="view">Such as <c>locks/report</c>.</param>
-    /// <param name="who">Whose key the window has; null for none.</param>
-    /// <param name="options">What kind of window.</param>
+    /// <param name="who">The user whose API key is preset; null for none.</param>
+    /// <param name="options">The viewport and color scheme.</param>
     internal async Task<ConsoleWindow> OpenAsync(string view, Operator? who, BrowserNewContextOptions? options = null)
     {
         options ??= new();

@@ -6,15 +6,14 @@ using Xunit;
 namespace LockService.Console.Tests;
 
 /// <summary>
-/// A window with the console, used like people do: by what they read there. Whatever else it is for, at its end nothing has left the host and no script has
-/// failed.
+/// A browser window with the console, driven by visible text. Disposing it fails the test if a script threw or a request left the host.
 /// </summary>
 internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 {
-    /// <summary>Far more than anything here needs, so that a loaded machine does not fail a test.</summary>
+    /// <summary>In milliseconds. Generous, so that a loaded machine does not fail a test.</summary>
     private const float Deadline = 90_000;
 
-    private readonly ConcurrentQueue<string> _wrong = new();
+    private readonly ConcurrentQueue<string> _errors = new();
 
     internal IPage Page { get; private set; } = null!;
 
@@ -33,7 +32,7 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         Page = await context.NewPageAsync();
         Page.Request += (_, request) => Note(new Uri(request.Url).Host != "127.0.0.1", $"left the host: {request.Url}");
         Page.PageError += (_, error) => Note(true, error);
-        // That a request failed is told by the browser itself; the page's own errors, and breaches of its policy, are not.
+        // The browser logs every 4xx response as an error. All other errors, including CSP violations, fail the test.
         Page.Console += (_, message) =>
             Note(message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal), message.Text);
         await GoAsync(view);
@@ -48,7 +47,7 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 
     internal Task PressAsync(string button) => Main.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
 
-    /// <summary>Fills in what a dialog asks for, and confirms it.</summary>
+    /// <summary>Fills in the fields of the open dialog and confirms it.</summary>
     internal async Task ConfirmAsync(string button, params (string Label, string Value)[] fields)
     {
         foreach ((string label, string value) in fields)
@@ -62,14 +61,14 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await context.DisposeAsync();
-        Assert.Empty(_wrong);
+        Assert.Empty(_errors);
     }
 
-    private void Note(bool isWrong, string text)
+    private void Note(bool isError, string text)
     {
-        if (isWrong)
+        if (isError)
         {
-            _wrong.Enqueue(text);
+            _errors.Enqueue(text);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using LockService.Testing;
 using Microsoft.Playwright;
@@ -5,24 +6,24 @@ using Xunit;
 
 namespace LockService.Console.Tests;
 
-/// <summary>What operators come for.</summary>
+/// <summary>Operator tasks, performed in the browser.</summary>
 [Collection(SharedConsole.Name)]
 public sealed class OperationTests(ConsoleFixture fixture)
 {
-    /// <summary>A name that becomes an image with a script if it is ever read as HTML.</summary>
-    private const string Nasty = """<img src=x onerror="document.title='taken'">""";
+    /// <summary>Creates an image element if the console ever treats it as HTML.</summary>
+    private const string HtmlInjection = """<img src=x onerror="document.title='taken'">""";
 
     [Fact]
-    public async Task A_stuck_lock_is_found_among_10000_and_goes_to_the_next_one_when_it_is_broken()
+    public async Task Stuck_lock_is_found_among_10000_and_force_released_to_the_next_waiter()
     {
         await HoldAsync(10_000);
         await fixture.Ada.PostAsync(
             "locks/many:stuck/acquire",
             new
             {
-                owner = Nasty,
+                owner = HtmlInjection,
                 ttlMs = 3_600_000,
-                metadata = new { host = Nasty },
+                metadata = new { host = HtmlInjection },
             }
         );
         Task<JsonNode?> next = WaitAsync("next");
@@ -30,13 +31,13 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.SeeAsync("200+");
         Assert.InRange(await window.Page.Locator(".row").CountAsync(), 10, 150);
 
-        await window.Main.GetByLabel("Order").SelectOptionAsync("most waiting");
+        await window.Main.GetByLabel("Sort order").SelectOptionAsync("Most waiters");
         ILocator first = window.Page.Locator(".row").First;
-        await Assertions.Expect(first).ToContainTextAsync("1 waits", new() { Timeout = 90_000 });
-        await window.Main.GetByLabel("Beginning of the name").PressAsync("ArrowDown");
+        await Assertions.Expect(first).ToContainTextAsync("1 waiter", new() { Timeout = 90_000 });
+        await window.Main.GetByLabel("Name prefix").PressAsync("ArrowDown");
         await window.Page.Keyboard.PressAsync("Enter");
 
-        await ConsoleWindow.See(window.Page.Locator(".holder", new() { HasText = Nasty }));
+        await ConsoleWindow.See(window.Page.Locator(".holder", new() { HasText = HtmlInjection }));
         await ConsoleWindow.See(window.Page.Locator(".waiter", new() { HasText = "next" }));
         await window.SeeAsync("Live");
         Task<JsonNode?> last = WaitAsync("last");
@@ -44,9 +45,9 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.PressAsync("Force-release…");
         await window.ConfirmAsync("Force-release lock", ("Reason", "stuck since the morning"));
 
-        Assert.NotNull(await Eventually.CompletesAsync("the next one has the lock", next, TimeSpan.FromSeconds(90)));
+        Assert.NotNull(await Eventually.CompletesAsync("the next waiter holds the lock", next, TimeSpan.FromSeconds(90)));
         await ConsoleWindow.See(window.Page.Locator(".holder", new() { HasText = "next" }));
-        await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "broken" }));
+        await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "revoked" }));
         await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "stuck since the morning" }));
         Assert.Equal(0, await window.Page.Locator("main img").CountAsync());
         Assert.False(last.IsCompleted);
@@ -55,7 +56,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Dead_letters_are_put_back()
+    public async Task Dead_letters_are_redriven()
     {
         await fixture.Ada.PutAsync("queues/mails", new { maxDeliveries = 1 });
         await fixture.Ada.PostAsync("queues/mails/enqueue", new { body = new { invoice = 1017 } });
@@ -66,7 +67,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.SeeAsync("""{"invoice":1017}""");
 
         await window.PressAsync("Redrive…");
-        await window.ConfirmAsync("Put back", ("Reason", "the mail server is back"));
+        await window.ConfirmAsync("Redrive", ("Reason", "the mail server is back"));
 
         await window.SeeAsync("1 ready");
         JsonNode queue = (await fixture.Ada.GetAsync("queues/mails"))!;
@@ -74,14 +75,14 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_tells_why_it_failed_and_is_delivered_again()
+    public async Task Dead_letter_shows_its_delivery_history_and_can_be_redelivered()
     {
         await fixture.Ada.PutAsync("queues/letters", new { maxDeliveries = 1 });
-        await fixture.Ada.PostAsync("queues/letters/enqueue", new { body = new { to = Nasty }, groupId = "order 7" });
+        await fixture.Ada.PostAsync("queues/letters/enqueue", new { body = new { to = HtmlInjection }, groupId = "order 7" });
         JsonNode taken = (await fixture.Ada.PostAsync("queues/letters/dequeue", new { waitMs = 10_000, owner = "mailer-2" }))!;
         await fixture.Ada.PostAsync(
             "queues/letters/nack",
-            new { leaseIds = new[] { (string)taken["messages"]![0]!["leaseId"]! }, reason = Nasty }
+            new { leaseIds = new[] { (string)taken["messages"]![0]!["leaseId"]! }, reason = HtmlInjection }
         );
         await using ConsoleWindow window = await fixture.OpenAsync("queues/letters", fixture.Ada);
 
@@ -90,7 +91,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await ConsoleWindow.See(window.Dialog.GetByText("order 7"));
         Assert.Equal(0, await window.Page.Locator("main img, dialog img").CountAsync());
         await window.Dialog.GetByRole(AriaRole.Button, new() { Name = "Deliver now…" }).ClickAsync();
-        await window.Dialog.GetByLabel("Reason").FillAsync("the address was mended");
+        await window.Dialog.GetByLabel("Reason").FillAsync("the address was fixed");
         await window.Dialog.GetByRole(AriaRole.Button, new() { Name = "Deliver message" }).ClickAsync();
 
         await ConsoleWindow.See(window.Dialog.GetByText("Ready", new() { Exact = true }));
@@ -99,7 +100,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_queue_is_paused_and_emptied()
+    public async Task Queue_is_paused_purged_configured_and_resumed()
     {
         await fixture.Ada.PostAsync("queues/parcels/enqueue", new { messages = new[] { new { body = 1 }, new { body = 2 } } });
         await using ConsoleWindow window = await fixture.OpenAsync("queues/parcels", fixture.Ada);
@@ -108,11 +109,11 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.ConfirmAsync("Pause queue", ("Reason", "the van broke down"));
         await ConsoleWindow.See(window.Main.GetByText("paused", new() { Exact = true }).First);
         Assert.Empty((await fixture.Ada.PostAsync("queues/parcels/dequeue", new { }))!["messages"]!.AsArray());
-        await window.PressAsync("Remove all ready…");
-        await window.ConfirmAsync("Remove messages", ("Reason", "sent by hand"));
+        await window.PressAsync("Purge ready messages…");
+        await window.ConfirmAsync("Purge messages", ("Reason", "sent by hand"));
         await window.SeeAsync("0 ready");
         await window.PressAsync("Settings…");
-        await window.ConfirmAsync("Save", ("Reason", "fewer attempts"), ("Deliveries until a message is dead", "3"));
+        await window.ConfirmAsync("Save", ("Reason", "fewer attempts"), ("Max deliveries", "3"));
         await window.PressAsync("Resume…");
         await window.ConfirmAsync("Resume queue", ("Reason", "there is another van"));
 
@@ -124,16 +125,16 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Configuration_is_saved_only_over_what_the_editor_has_seen()
+    public async Task Saving_a_concurrently_modified_key_shows_the_conflict_before_overwriting()
     {
         await fixture.Ada.PutAsync("config/app.shop", new { colour = "red" });
         await using ConsoleWindow window = await fixture.OpenAsync("config/app.shop", fixture.Ada);
         await window.PressAsync("Edit…");
         await fixture.Ada.PutAsync("config/app.shop", new { colour = "blue" });
 
-        await window.ConfirmAsync("Save", ("Body", """{"colour":"green"}"""), ("Reason", "spring"));
+        await window.ConfirmAsync("Save", ("Value", """{"colour":"green"}"""), ("Reason", "spring"));
 
-        await ConsoleWindow.See(window.Dialog.GetByText("Somebody has changed it meanwhile"));
+        await ConsoleWindow.See(window.Dialog.GetByText("the key was changed in the meantime"));
         await ConsoleWindow.See(window.Dialog.GetByText("""{"colour":"blue"}"""));
         Assert.Equal("blue", (string)(await fixture.Ada.GetAsync("config/app.shop"))!["colour"]!);
         await window.ConfirmAsync("Save");
@@ -142,14 +143,14 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_key_is_made_its_versions_are_compared_and_an_earlier_one_is_restored()
+    public async Task Key_is_created_diffed_and_rolled_back()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("config", fixture.Ada);
         await window.PressAsync("New key…");
         await window.ConfirmAsync(
             "Create",
             ("Name", "app.colours"),
-            ("Body", """{"shop":"red","blog":"grey"}"""),
+            ("Value", """{"shop":"red","blog":"grey"}"""),
             ("Reason", "first colours")
         );
         await window.SeeAsync("version 1");
@@ -169,7 +170,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_leader_is_deposed_and_a_member_removed()
+    public async Task Leader_and_group_member_are_removed()
     {
         await fixture.Ada.PostAsync("elections/chief/campaign", new { candidate = "node-1", ttlMs = 3_600_000 });
         Task<JsonNode?> next = fixture.Ada.PostAsync(
@@ -184,19 +185,19 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await fixture.Ada.PostAsync("groups/crew/join", new { member = "worker-1", ttlMs = 3_600_000 });
         await fixture.Ada.PostAsync("groups/crew/join", new { member = "worker-2", ttlMs = 3_600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("elections/chief", fixture.Ada);
-        await window.SeeAsync("Next:");
+        await window.SeeAsync("Candidates:");
 
-        await window.PressAsync("Depose…");
-        await ConsoleWindow.See(window.Dialog.GetByText("node-2 leads next."));
-        await window.ConfirmAsync("Depose leader", ("Reason", "it answers nobody"));
+        await window.PressAsync("Remove leader…");
+        await ConsoleWindow.See(window.Dialog.GetByText("The next leader is node-2."));
+        await window.ConfirmAsync("Remove leader", ("Reason", "it is unresponsive"));
         Assert.Equal(
             "node-2",
-            (string)(await Eventually.CompletesAsync("the next one leads", next, TimeSpan.FromSeconds(90)))!["candidate"]!
+            (string)(await Eventually.CompletesAsync("the next candidate is the leader", next, TimeSpan.FromSeconds(90)))!["candidate"]!
         );
-        await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "it answers nobody" }));
+        await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "it is unresponsive" }));
 
         await window.GoAsync("groups/crew");
-        await window.PressAsync("Remove a member…");
+        await window.PressAsync("Remove member…");
         await window.Dialog.GetByLabel("Member").SelectOptionAsync("worker-2");
         await window.ConfirmAsync("Remove member", ("Reason", "its disk is full"));
         await window.SeeAsync("1 member");
@@ -204,7 +205,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_barrier_is_opened_for_those_who_are_there()
+    public async Task Opening_a_barrier_releases_the_waiting_participants()
     {
         Task<JsonNode?> waiting = fixture.Ada.PostAsync(
             "barriers/import/arrive",
@@ -219,22 +220,25 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.SeeAsync("2 participants missing");
 
         await window.PressAsync("Open…");
-        await ConsoleWindow.See(window.Dialog.GetByText("1 participant goes on without 2 others that are missing."));
+        await ConsoleWindow.See(window.Dialog.GetByText("1 participant continues without the missing 2"));
         await window.ConfirmAsync("Open barrier", ("Reason", "the other shards are empty"));
 
-        Assert.Equal(1, (int)(await Eventually.CompletesAsync("it goes on", waiting, TimeSpan.FromSeconds(90)))!["parties"]!);
+        Assert.Equal(
+            1,
+            (int)(await Eventually.CompletesAsync("the participant continues", waiting, TimeSpan.FromSeconds(90)))!["parties"]!
+        );
         await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "the other shards are empty" }));
     }
 
     [Fact]
-    public async Task One_level_of_names_is_shown_like_a_folder()
+    public async Task Names_with_slashes_are_browsed_like_folders()
     {
         await fixture.Ada.PostAsync("counters/folder%2Ftotal/increment", new { by = 3 });
         await fixture.Ada.PostAsync("counters/folder%2Fnorth%2Fshop/increment", new { by = 1 });
         await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=folder/", fixture.Ada);
         await window.SeeAsync("folder/north/shop");
 
-        await window.PressAsync("One level");
+        await window.PressAsync("By folder");
         await window.SeeAsync("folder/total");
         await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1, new() { Timeout = 90_000 });
         await window.PressAsync("folder/north/");
@@ -244,7 +248,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task A_schedule_is_made_and_removed()
+    public async Task Schedule_is_created_paused_resumed_and_removed()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("schedules", fixture.Ada);
 
@@ -255,18 +259,24 @@ public sealed class OperationTests(ConsoleFixture fixture)
             ("Queue", "reports"),
             ("Message", """{"report":"sales"}"""),
             ("Time zone", "Europe/Berlin"),
-            ("Reason", "the boss wants it")
+            ("Reason", "new report")
         );
 
         await window.SeeAsync("30 2 * * *, Europe/Berlin");
         Assert.Equal("reports", (string)(await fixture.Ada.GetAsync("schedules/nightly"))!["queue"]!);
-        await window.PressAsync("Remove…");
-        await window.ConfirmAsync("Remove schedule", ("Reason", "he does not read it"));
-        await window.SeeAsync("There is no schedule “nightly”.");
+        await window.PressAsync("Pause…");
+        await window.ConfirmAsync("Pause schedule", ("Reason", "maintenance"));
+        await window.SeeAsync("paused");
+        await window.PressAsync("Resume…");
+        await window.ConfirmAsync("Resume schedule", ("Reason", "maintenance is over"));
+        await window.SeeAsync("on time");
+        await window.PressAsync("Delete…");
+        await window.ConfirmAsync("Delete schedule", ("Reason", "no longer needed"));
+        await window.SeeAsync("The schedule “nightly” does not exist.");
     }
 
     [Fact]
-    public async Task All_that_an_owner_has_is_found_in_one_search()
+    public async Task Owners_are_listed_and_a_search_finds_their_resources()
     {
         await fixture.Ada.PostAsync("locks/search:a/acquire", new { owner = "etl-9", ttlMs = 3_600_000 });
         await fixture.Ada.PostAsync(
@@ -281,17 +291,19 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await fixture.Ada.PostAsync("elections/search/campaign", new { candidate = "ETL-9", ttlMs = 3_600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("owners", fixture.Ada);
 
+        await window.SeeAsync("All owners");
+        await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "ETL-9" }).GetByText("1 election"));
         await window.Main.GetByLabel("Owner").FillAsync("etl-9");
         await window.PressAsync("Search");
 
         await window.SeeAsync("search:a");
-        await window.SeeAsync("has 1 permit");
-        await window.SeeAsync("leads");
+        await window.SeeAsync("holds 1 permit");
+        await window.SeeAsync("leader");
         await Assertions.Expect(window.Page.Locator(".log li")).ToHaveCountAsync(3, new() { Timeout = 90_000 });
     }
 
     [Fact]
-    public async Task The_audit_is_searched_by_kind_name_and_principal()
+    public async Task Audit_log_is_filtered_by_kind_name_principal_and_time()
     {
         await fixture.Ada.PostAsync("counters/searched/increment", new { by = 1 });
         await fixture.Ada.PostAsync("locks/searched/acquire", new { owner = "x" });
@@ -299,34 +311,50 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await window.Main.GetByLabel("Kind").SelectOptionAsync("counters");
         await window.Main.GetByLabel("Name").FillAsync("searched");
-        await window.Main.GetByLabel("Who").FillAsync("ada");
-        await window.Main.GetByLabel("Who").PressAsync("Enter");
+        await window.Main.GetByLabel("Principal").FillAsync("ada");
+        await window.Main.GetByLabel("Principal").PressAsync("Enter");
 
         await Assertions.Expect(window.Page.Locator(".log li")).ToHaveCountAsync(1, new() { Timeout = 90_000 });
         await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "increment" }));
         await window.Main.GetByLabel("Until").FillAsync("2020-01-01T00:00");
         await window.Main.GetByLabel("Until").PressAsync("Enter");
-        await window.SeeAsync("Nothing that this instance remembers.");
+        await window.SeeAsync("No matching entries.");
     }
 
     [Fact]
-    public async Task Whoever_may_only_look_is_asked_for_a_key_and_cannot_break_anything()
+    public async Task Read_only_user_signs_in_and_cannot_force_release()
     {
         await fixture.Ada.PostAsync("locks/report/acquire", new { owner = "billing-7", ttlMs = 3_600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("locks/report", who: null);
 
-        await window.ConfirmAsync("Continue", ("Key", "nonsense"));
-        await ConsoleWindow.See(window.Dialog.GetByText("does not know this key"));
-        await window.ConfirmAsync("Continue", ("Key", fixture.Bob.Key));
+        await window.ConfirmAsync("Sign in", ("API key", "nonsense"));
+        await ConsoleWindow.See(window.Dialog.GetByText("The key is invalid"));
+        await window.ConfirmAsync("Sign in", ("API key", fixture.Bob.Key));
 
         await ConsoleWindow.See(window.Page.Locator(".holder", new() { HasText = "billing-7" }));
-        await window.SeeAsync("you need the permission “admin locks/report”");
+        await window.SeeAsync("require the permission “admin locks/report”");
         await Assertions.Expect(window.Main.GetByRole(AriaRole.Button, new() { Name = "Force-release…" })).ToBeDisabledAsync();
         Assert.Equal(0, await window.Page.EvaluateAsync<int>("localStorage.length + document.cookie.length"));
     }
 
     [Fact]
-    public async Task The_page_says_that_the_service_is_away_and_comes_back_by_itself()
+    public async Task Console_under_a_path_prefix_stays_under_it_and_asks_for_its_own_key()
+    {
+        await fixture.Ada.PostAsync("locks/sharded%2Freport/acquire", new { owner = "billing-9", ttlMs = 3_600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("locks", fixture.Ada);
+        await window.Page.GotoAsync("/shard-a/livez");
+        var paths = new ConcurrentQueue<string>();
+        window.Page.Request += (_, request) => paths.Enqueue(new Uri(request.Url).AbsolutePath);
+
+        await window.Page.GotoAsync("/shard-a/console#/locks/sharded%2Freport");
+        await window.ConfirmAsync("Sign in", ("API key", fixture.Bob.Key));
+
+        await ConsoleWindow.See(window.Page.Locator(".holder", new() { HasText = "billing-9" }));
+        Assert.All(paths.Where(path => path != "/favicon.ico"), path => Assert.StartsWith("/shard-a/", path, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Outage_is_reported_and_the_page_recovers_without_a_reload()
     {
         await fixture.Ada.PostAsync("counters/visitors/increment", new { by = 41 });
         await using ConsoleWindow window = await fixture.OpenAsync("counters/visitors", fixture.Ada);
@@ -334,12 +362,26 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         fixture.Link.Close();
         fixture.Link.Cut();
-        await ConsoleWindow.See(window.Page.GetByText("The service does not answer."));
+        await ConsoleWindow.See(window.Page.GetByText("The service is unreachable."));
         await fixture.Ada.PostAsync("counters/visitors/increment", new { by = 1 });
         fixture.Link.Open();
 
         await ConsoleWindow.See(window.Main.GetByText("42", new() { Exact = true }));
-        await Assertions.Expect(window.Page.GetByText("The service does not answer.")).ToBeHiddenAsync(new() { Timeout = 90_000 });
+        await Assertions.Expect(window.Page.GetByText("The service is unreachable.")).ToBeHiddenAsync(new() { Timeout = 90_000 });
+    }
+
+    [Fact]
+    public async Task Counter_beyond_2_to_the_53_is_shown_and_set_exactly()
+    {
+        await fixture.Ada.PostAsync("counters/snowflake/increment", new { by = 1_800_000_000_000_000_001 });
+        await using ConsoleWindow window = await fixture.OpenAsync("counters/snowflake", fixture.Ada);
+        await window.SeeAsync("1,800,000,000,000,000,001");
+
+        await window.PressAsync("Set…");
+        await window.ConfirmAsync("Set", ("Value", "1800000000000000003"), ("Reason", "skip two IDs"));
+
+        await window.SeeAsync("1,800,000,000,000,000,003");
+        Assert.Equal(1_800_000_000_000_000_003, (long)(await fixture.Ada.GetAsync("counters/snowflake"))!["value"]!);
     }
 
     private Task<JsonNode?> WaitAsync(string owner) =>
@@ -353,9 +395,9 @@ public sealed class OperationTests(ConsoleFixture fixture)
             }
         );
 
-    /// <summary>Takes many locks, as many in one request as there can be.</summary>
+    /// <summary>Acquires many locks, 32 per request.</summary>
     private Task HoldAsync(int count) =>
-        Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(32), async (numbers, cancellation) => await fixture.Ada.PostAsync(
+        Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(32), async (numbers, cancellationToken) => await fixture.Ada.PostAsync(
                 "multilocks/acquire",
                 new
                 {
@@ -363,6 +405,6 @@ public sealed class OperationTests(ConsoleFixture fixture)
                     ttlMs = 3_600_000,
                     locks = numbers.Select(number => new { name = $"many:{number:00000}" }),
                 },
-                cancellation
+                cancellationToken
             ));
 }

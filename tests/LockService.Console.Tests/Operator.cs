@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Console.Tests;
 
-/// <summary>Somebody whom the service knows by a key. What he does past the console is the world that the console shows.</summary>
+/// <summary>A principal with an API key. Tests use it to call the HTTP API directly.</summary>
 internal sealed class Operator
 {
     private readonly string _id = Guid.NewGuid().ToString("n");
@@ -20,7 +20,7 @@ internal sealed class Operator
 
     internal string Key => $"{_id}.{_secret}";
 
-    /// <summary>What the service's file of principals says of him.</summary>
+    /// <summary>The principal's entry in the key file.</summary>
     internal object Entry =>
         new
         {
@@ -29,26 +29,31 @@ internal sealed class Operator
             keys = new[] { new { id = _id, sha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(_secret))) } },
         };
 
-    /// <summary>Knows the service's address.</summary>
+    /// <summary>A client with the service's base address.</summary>
     internal HttpClient Http { get; set; } = null!;
 
     internal Task<JsonNode?> GetAsync(string path) => SendAsync(HttpMethod.Get, path);
 
-    internal Task<JsonNode?> PostAsync(string path, object body, CancellationToken cancellation = default) =>
-        SendAsync(HttpMethod.Post, path, body, cancellation);
+    internal Task<JsonNode?> PostAsync(string path, object body, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Post, path, body, cancellationToken);
 
     internal Task<JsonNode?> PutAsync(string path, object body) => SendAsync(HttpMethod.Put, path, body);
 
-    private async Task<JsonNode?> SendAsync(HttpMethod method, string path, object? body = null, CancellationToken cancellation = default)
+    private async Task<JsonNode?> SendAsync(
+        HttpMethod method,
+        string path,
+        object? body = null,
+        CancellationToken cancellationToken = default
+    )
     {
         using var request = new HttpRequestMessage(method, $"/v1/{path}")
         {
             Headers = { Authorization = new AuthenticationHeaderValue("Bearer", Key) },
         };
         request.Content = body is null ? null : JsonContent.Create(body);
-        using HttpResponseMessage answer = await Http.SendAsync(request, cancellation);
-        string text = await answer.Content.ReadAsStringAsync(cancellation);
-        Assert.True(answer.IsSuccessStatusCode, $"{method} {path}: {text}");
+        using HttpResponseMessage response = await Http.SendAsync(request, cancellationToken);
+        string text = await response.Content.ReadAsStringAsync(cancellationToken);
+        Assert.True(response.IsSuccessStatusCode, $"{method} {path}: {text}");
         return text.Length > 0 ? JsonNode.Parse(text) : null;
     }
 }

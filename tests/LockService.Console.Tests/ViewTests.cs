@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Deque.AxeCore.Commons;
 using Deque.AxeCore.Playwright;
 using LockService.Testing;
@@ -7,15 +8,16 @@ using Xunit;
 namespace LockService.Console.Tests;
 
 /// <summary>
-/// Every view can be used by everybody: nothing that the automatic checks call serious. With <c>LOCKSERVICE_PICTURES=1</c> it also makes the pictures of <c>docs/console</c> anew.
+/// Loads every view and checks its layout and accessibility. With <c>LOCKSERVICE_SCREENSHOTS=1</c> it also updates the screenshots in
+/// <c>docs/operations/console</c>.
 /// </summary>
 [Collection(SharedConsole.Name)]
 public sealed class ViewTests(ConsoleFixture fixture)
 {
-    /// <summary>The views, each with what is there once it has loaded.</summary>
+    /// <summary>The views, each with a text that appears once it has loaded.</summary>
     private static readonly (string Name, string View, string Text)[] s_views =
     [
-        ("overview", "", "Mean time"),
+        ("overview", "", "Mean latency"),
         ("locks", "locks?prefix=stock", "stock:warehouse-05"),
         ("lock", "locks/orders:export", "report-2"),
         ("waits", "waits", "report-2"),
@@ -35,31 +37,81 @@ public sealed class ViewTests(ConsoleFixture fixture)
         ("schedule", "schedules/nightly-report", "sales"),
     ];
 
-    /// <summary>In the dark only colours differ, and on a phone only places.</summary>
+    /// <summary>Dark mode changes only the colors, so it needs only the contrast rule.</summary>
     private static readonly AxeRunOptions s_colours = new()
     {
         RunOnly = new RunOnlyOptions { Type = "rule", Values = ["color-contrast"] },
     };
 
+    /// <summary>An accessibility audit takes seconds per view, so <see cref="AccessibilityAuditTests"/> audits the rest.</summary>
     [Fact]
-    public async Task Every_view_is_accessible_light_and_dark_and_fits_on_a_phone()
+    public Task Every_view_loads_and_the_first_three_are_accessible_light_and_dark_and_fit_on_a_phone() => CheckAsync(audited: 3);
+
+    [Fact]
+    public async Task Lock_in_its_minimum_hold_is_listed_with_its_last_owner()
     {
-        await using var world = new World(fixture.Ada, fixture.Clock);
-        await world.BeginAsync();
-        // Two of them have all colours and all kinds of places.
-        (string, string, string)[] others = PicturedClock.IsOn ? s_views[..4] : s_views[1..3];
-        await LookAsync(
-            world,
+        JsonNode? lease = await fixture.Ada.PostAsync("locks/zz-daily/acquire", new { owner = "server-a", minHoldMs = 86_400_000 });
+        await fixture.Ada.PostAsync("locks/zz-daily/release", new { leaseId = (string)lease!["leaseId"]! });
+
+        await using ConsoleWindow window = await fixture.OpenAsync("locks?prefix=zz-daily", fixture.Ada);
+
+        await window.SeeAsync("minimum hold of server-a");
+    }
+
+    [Fact]
+    public async Task Phone_lists_show_the_main_figure_and_the_end_of_a_long_name()
+    {
+        string name = $"zz-tenant:{Guid.NewGuid()}:order:{Guid.NewGuid()}:payment";
+        await fixture.Ada.PostAsync($"counters/{name}/increment", new { by = 1234 });
+        await fixture.Ada.PostAsync($"queues/{name}/enqueue", new { body = 1 });
+        await fixture.Ada.PostAsync($"semaphores/{name}/acquire", new { limit = 5, ttlMs = 600_000 });
+        await fixture.Ada.PostAsync($"elections/{name}/campaign", new { candidate = "node-1", ttlMs = 600_000 });
+        var phone = new BrowserNewContextOptions
+        {
+            ViewportSize = new() { Width = 360, Height = 740 },
+        };
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada, phone);
+
+        (string Kind, string Figure)[] lists =
+        [
+            ("counters", "1,234"),
+            ("queues", "1 ready"),
+            ("semaphores", "1 of 5"),
+            ("elections", "node-1"),
+        ];
+        foreach ((string kind, string figure) in lists)
+        {
+            await window.GoAsync($"{kind}?prefix=zz-tenant");
+            await ConsoleWindow.See(window.Main.GetByText(figure).Filter(new() { Visible = true }));
+            await Assertions.Expect(window.Main.Locator(".name .tail")).ToBeInViewportAsync(new() { Ratio = 0.99f });
+
+            await window.Main.Locator(".name").ClickAsync();
+            await window.SeeAsync("State");
+            await Assertions.Expect(window.Main.Locator("h1 .tail")).ToBeInViewportAsync(new() { Ratio = 0.99f });
+            Assert.InRange((await window.Main.Locator("h1").BoundingBoxAsync())!.Height, 1, 40);
+        }
+    }
+
+    /// <param name="audited">How many views get the accessibility audit. Every view is loaded and checked for its width.</param>
+    internal async Task CheckAsync(int audited)
+    {
+        await using var data = new SampleData(fixture.Ada, fixture.Clock);
+        await data.BeginAsync();
+        // Two views are enough to cover all colors and layouts.
+        (string, string, string)[] others = ScreenshotClock.IsOn ? s_views[..4] : s_views[1..3];
+        await VisitAsync(
+            data,
             "",
             s_views,
             new()
             {
                 ViewportSize = new() { Width = 1280, Height = 800 },
             },
-            new AxeRunOptions()
+            new AxeRunOptions(),
+            audited
         );
-        await LookAsync(
-            world,
+        await VisitAsync(
+            data,
             "-dark",
             others,
             new()
@@ -69,8 +121,8 @@ public sealed class ViewTests(ConsoleFixture fixture)
             },
             s_colours
         );
-        await LookAsync(
-            world,
+        await VisitAsync(
+            data,
             "-phone",
             others,
             new()
@@ -82,17 +134,18 @@ public sealed class ViewTests(ConsoleFixture fixture)
         );
     }
 
-    private async Task LookAsync(
-        World world,
-        string ending,
+    private async Task VisitAsync(
+        SampleData data,
+        string suffix,
         IEnumerable<(string Name, string View, string Text)> views,
         BrowserNewContextOptions options,
-        AxeRunOptions? rules
+        AxeRunOptions? rules,
+        int audited = int.MaxValue
     )
     {
-        options.DeviceScaleFactor = PicturedClock.IsOn ? 1.5f : 1;
+        options.DeviceScaleFactor = ScreenshotClock.IsOn ? 1.5f : 1;
         await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada, options);
-        foreach ((string name, string view, string text) in views)
+        foreach ((int index, (string name, string view, string text)) in views.Index())
         {
             await window.GoAsync(view);
             await window.SeeAsync(text);
@@ -105,7 +158,7 @@ public sealed class ViewTests(ConsoleFixture fixture)
             if (name == "lock")
             {
                 await window.SeeAsync("Live");
-                await world.StirAsync();
+                await data.AddWaiterAsync();
                 await window.SeeAsync("queued");
             }
 
@@ -115,21 +168,29 @@ public sealed class ViewTests(ConsoleFixture fixture)
                 await window.SeeAsync("\"winter-10\"");
             }
 
-            AxeResult? found = rules is null ? null : await window.Page.RunAxe(rules);
+            AxeResult? found = rules is null || index >= audited ? null : await window.Page.RunAxe(rules);
             Assert.Empty(
                 found
                     ?.Violations.Where(one => one.Impact is "serious" or "critical")
-                    .Select(one => $"{name}{ending}: {one.Help}: {one.Nodes[0].Html}")
+                    .Select(one => $"{name}{suffix}: {one.Help}: {one.Nodes[0].Html}")
                     ?? []
             );
             Assert.True(
                 await window.Page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"),
-                $"{name}{ending} is wider than the window"
+                $"{name}{suffix} is wider than the window"
             );
-            if (PicturedClock.IsOn)
+            if (ScreenshotClock.IsOn)
             {
-                await window.Page.ScreenshotAsync(new() { Path = Repository.File($"docs/console/{name}{ending}.png") });
+                await window.Page.ScreenshotAsync(new() { Path = Repository.File($"docs/operations/console/{name}{suffix}.png") });
             }
         }
     }
+}
+
+/// <summary>Has a service of its own, because the sample data can be created only once.</summary>
+[Trait("Category", "Long")]
+public sealed class AccessibilityAuditTests(ConsoleFixture fixture) : IClassFixture<ConsoleFixture>
+{
+    [Fact]
+    public Task Every_view_is_accessible() => new ViewTests(fixture).CheckAsync(audited: int.MaxValue);
 }

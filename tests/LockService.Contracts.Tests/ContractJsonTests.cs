@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Locks;
 using Xunit;
 
 namespace LockService.Contracts.Tests;
@@ -19,7 +21,7 @@ public sealed class ContractJsonTests
     }
 
     [Fact]
-    public void Members_that_are_always_there_are_written_as_null()
+    public void Required_nullable_fields_are_written_as_null()
     {
         string json = JsonSerializer.Serialize(new LockReply("a", false, null, [], [], 0), ContractJson.Of<LockReply>());
 
@@ -27,7 +29,7 @@ public sealed class ContractJsonTests
     }
 
     [Fact]
-    public void Messages_are_the_same_with_and_without_generated_code()
+    public void Source_generated_and_reflection_serializers_produce_the_same_JSON()
     {
         var reflected = new JsonSerializerOptions(ContractJson.Options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
         JsonTypeInfo[] messages = [.. typeof(ContractJson).Assembly.GetExportedTypes().Select(Generated).OfType<JsonTypeInfo>()];

@@ -1,4 +1,7 @@
 using System.Text.Json;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Locks;
 using Xunit;
 
 namespace LockService.Contracts.Tests;
@@ -12,7 +15,7 @@ public sealed class ProblemTests
         """;
 
     [Fact]
-    public void A_problem_of_any_kind_is_read_as_what_all_of_them_tell_and_then_as_its_own()
+    public void Any_problem_deserializes_as_the_base_type_and_as_its_own_type()
     {
         Problem problem = JsonSerializer.Deserialize(LockHeld, ContractJson.Of<Problem>())!;
         LockHeldProblem held = JsonSerializer.Deserialize(LockHeld, ContractJson.Of<LockHeldProblem>())!;
@@ -22,7 +25,7 @@ public sealed class ProblemTests
     }
 
     [Fact]
-    public void What_a_kind_tells_besides_stands_between_what_all_tell()
+    public void Specific_fields_are_written_between_the_common_fields()
     {
         string json = JsonSerializer.Serialize(
             new CounterOutOfRangeProblem { Value = 4, RetryAfterMs = 1 },
@@ -33,7 +36,7 @@ public sealed class ProblemTests
     }
 
     [Fact]
-    public void A_candidate_that_is_not_elected_is_also_told_that_nobody_leads() =>
+    public void Not_elected_problem_writes_a_null_leader() =>
         Assert.Contains(
             "\"leader\":null",
             JsonSerializer.Serialize(new NotElectedProblem(), ContractJson.Of<NotElectedProblem>()),

@@ -1,42 +1,50 @@
+using System.Text.RegularExpressions;
 using Xunit;
 
 namespace LockService.Contracts.Tests;
 
-/// <summary>Names are in Unicode's form C, also where .NET itself cannot tell.</summary>
 public sealed class ResourceNameTests
 {
     [Theory]
-    [InlineData("\u00E9")]
-    [InlineData("\u1ECD\u0301")]
-    [InlineData("\u0101\u0316x")]
-    [InlineData("\uD55C\uAE00")]
-    [InlineData("\u09B9\u09BE")]
-    [InlineData("\u0928\u093E\u092E")]
-    [InlineData("\u0921\u093C")]
-    [InlineData("\u0639\u064E\u0651")]
-    [InlineData("\u30AC")]
-    [InlineData("a\u0310\u0301")]
-    public void A_letter_that_is_spelled_in_the_usual_way_is_one(string name) => Assert.True(ResourceNames.IsValid(name));
+    [InlineData("user:ann+shop@example.com")]
+    [InlineData(" ")]
+    [InlineData("50% off? #1, \"now\" \\ 'here'")]
+    [InlineData("e\u0301")]
+    [InlineData("\u212B")]
+    [InlineData("\U0001F469\u200D\U0001F4BB")]
+    [InlineData("\uE000\U000F0000\uFFFD")]
+    [InlineData("a/.b/.../c.")]
+    public void Printable_text_is_valid_and_matches_the_schema_pattern(string name)
+    {
+        Assert.Null(ResourceNames.FindError(name));
+        Assert.Matches(new Regex(ResourceNames.Pattern), name);
+    }
 
     [Theory]
-    [InlineData("e\u0301")]
-    [InlineData("e\u0316\u0301")]
-    [InlineData("a\u0316\u0304x")]
-    [InlineData("a\u0301\u0323")]
-    [InlineData("\u1112\u1161\u11AB")]
-    [InlineData("\uD558\u11AB")]
-    [InlineData("\u09C7\u09BE")]
-    [InlineData("\u095C")]
-    [InlineData("\u212B")]
-    [InlineData("\uF900")]
-    [InlineData("\u0639\u0651\u064E")]
-    [InlineData("\u30AB\u3099")]
-    public void Another_spelling_of_it_is_none(string name) => Assert.False(ResourceNames.IsValid(name));
+    [InlineData("", "empty")]
+    [InlineData("a*", "'*', which is reserved for permissions, but has one at position 2")]
+    [InlineData("\U0001F600\t", "U+0009 at position 2")]
+    [InlineData("a\u007F", "U+007F")]
+    [InlineData("a\u0085", "U+0085")]
+    [InlineData("a\u2028", "U+2028")]
+    [InlineData("a\u202E", "U+202E")]
+    [InlineData("a\U0010FFFF", "U+10FFFF")]
+    [InlineData(".a", "start with '.'")]
+    [InlineData("/a", "start with '/'")]
+    [InlineData("a/", "'a/'")]
+    [InlineData("a//b", "'a//b'")]
+    [InlineData("a/./b", "'a/./b'")]
+    [InlineData("a/..", "'a/..'")]
+    public void Error_for_an_invalid_name_says_what_is_wrong(string name, string expected) =>
+        Assert.Contains(expected, ResourceNames.FindError(name), StringComparison.Ordinal);
 
     [Fact]
-    public void A_name_has_at_most_200_bytes()
+    public void Unpaired_surrogate_is_rejected() => Assert.Contains("U+D800", ResourceNames.FindError("a\uD800"), StringComparison.Ordinal);
+
+    [Fact]
+    public void Length_is_limited_to_200_bytes()
     {
         Assert.True(ResourceNames.IsValid(new string('\u00E9', 100)));
-        Assert.False(ResourceNames.IsValid(new string('\u00E9', 100) + "a"));
+        Assert.Equal("must have at most 200 bytes in UTF-8, but has 201.", ResourceNames.FindError(new string('\u00E9', 100) + "a"));
     }
 }

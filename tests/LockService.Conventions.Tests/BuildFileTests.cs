@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>Files that no compiler reads.</summary>
+/// <summary>Rules for project files and other files that the compiler does not check.</summary>
 public sealed partial class BuildFileTests
 {
     [Fact]
@@ -15,21 +15,21 @@ public sealed partial class BuildFileTests
     [InlineData("1.2.3")]
     [InlineData("[1.2.3,)")]
     [InlineData("[1.*]")]
-    public void A_loose_version_is_found(string version) =>
+    public void Unpinned_version_is_reported(string version) =>
         Loose(Sample($"<PackageVersion Include=\"A\" Version=\"{version}\" />")).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void Projects_leave_versions_to_the_central_file() =>
+    public void Projects_declare_no_package_versions() =>
         Repository.Files.Where(file => file.Path.EndsWith(".csproj", StringComparison.Ordinal)).SelectMany(OwnVersion).ShouldBeNone();
 
     [Theory]
     [InlineData("Version")]
     [InlineData("VersionOverride")]
-    public void A_version_in_a_project_is_found(string attribute) =>
+    public void Package_version_in_a_project_is_reported(string attribute) =>
         OwnVersion(Sample($"<PackageReference Include=\"A\" {attribute}=\"1.2.3\" />")).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void No_file_names_a_directory_of_somebodys_machine() => Repository.Files.SelectMany(MachinePaths).ShouldBeNone();
+    public void No_file_contains_a_machine_specific_path() => Repository.Files.SelectMany(MachinePaths).ShouldBeNone();
 
     [Theory]
     [InlineData("see /" + "home/ada/src")]
@@ -37,20 +37,20 @@ public sealed partial class BuildFileTests
     [InlineData("cd /" + "tmp/wt/x")]
     [InlineData("cd /" + "farm/x")]
     [InlineData(@"C:\" + @"Users\ada")]
-    public void A_machines_path_is_found(string text) => MachinePaths(new SourceFile("a.md", "\n" + text)).ShouldBeOneAtLine(2);
+    public void Machine_specific_path_is_reported(string text) => MachinePaths(new SourceFile("a.md", "\n" + text)).ShouldBeOneAtLine(2);
 
     [Theory]
     [InlineData("https://example.org/work/1")]
     [InlineData("the queue /jobs/work/1")]
     [InlineData("mktemp -d /tmp/x")]
-    public void Other_paths_are_not(string text) => MachinePaths(new SourceFile("a.md", text)).ShouldBeNone();
+    public void Urls_and_generic_paths_are_allowed(string text) => MachinePaths(new SourceFile("a.md", text)).ShouldBeNone();
 
     private static SourceFile Sample(string item) => new("a.props", $"<Project>\n{item}\n</Project>");
 
     private static IEnumerable<Finding> Loose(SourceFile file) =>
         Attributes(file, "PackageVersion", "Version")
             .Where(version => !ExactVersion().IsMatch(version.Value))
-            .Select(version => new Finding(file.Path, version.Line, $"{version.Value} is not one version. Write it as [1.2.3]."));
+            .Select(version => new Finding(file.Path, version.Line, $"{version.Value} is not an exact version. Write it as [1.2.3]."));
 
     private static IEnumerable<Finding> OwnVersion(SourceFile file) =>
         Attributes(file, "PackageReference", "Version")
@@ -58,7 +58,7 @@ public sealed partial class BuildFileTests
             .Select(version => new Finding(file.Path, version.Line, "A package's version belongs in Directory.Packages.props."));
 
     private static IEnumerable<Finding> MachinePaths(SourceFile file) =>
-        file.LinesWhere(MachinePath().IsMatch, "This is a path on somebody's machine. Others do not have it.");
+        file.LinesWhere(MachinePath().IsMatch, "This path exists only on one developer's machine. Use a relative path.");
 
     private static IEnumerable<(string Value, int Line)> Attributes(SourceFile file, string element, string attribute) =>
         XDocument

@@ -3,15 +3,17 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>The namespaces of a project know each other in one direction only, so that each can be understood without those above it.</summary>
+/// <summary>
+/// The namespaces of a project have no dependency cycles, so that each layer can be understood without the layers above it.
+/// </summary>
 public sealed class CycleTests
 {
     [Fact]
-    public void Folders_of_a_project_know_each_other_one_way() =>
+    public void Namespaces_of_a_project_have_no_dependency_cycles() =>
         Repository.Product.GroupBy(file => file.Project).SelectMany(project => Cycles([.. project])).ShouldBeNone();
 
     [Fact]
-    public void A_cycle_over_three_folders_is_found() =>
+    public void Cycle_through_three_namespaces_is_reported() =>
         Cycles([
                 File("A", "using LockService.Recipes.B;"),
                 File("B", "using System;\nusing LockService.Recipes.C;"),
@@ -20,7 +22,7 @@ public sealed class CycleTests
             .ShouldBeOneAtLine(1);
 
     [Fact]
-    public void Folders_that_know_each_other_one_way_are_no_cycle() =>
+    public void Acyclic_dependencies_are_allowed() =>
         Cycles([
                 File("A", "using LockService.Recipes.B;\nusing LockService.Recipes.C;"),
                 File("B", "using LockService.Recipes.C;\nusing LockService.Recipes;\nusing LockService.ZooKeeper;"),
@@ -32,7 +34,8 @@ public sealed class CycleTests
         new($"src/LockService.Recipes/{folder}/One.cs", $"{text}\nnamespace LockService.Recipes.{folder};");
 
     /// <summary>
-    /// One finding for each cycle. The root of a project is not among the folders: it is what all of them serve, and what its users see of them.
+    /// Returns one finding per cycle. The project's root namespace is exempt, because it holds the public API, which both uses and is used
+    /// by the other namespaces.
     /// </summary>
     private static IEnumerable<Finding> Cycles(IReadOnlyList<SourceFile> files)
     {
@@ -53,7 +56,10 @@ public sealed class CycleTests
                 {
                     known[folder]
                         .Add(
-                            (name[prefix.Length..], file.Finding(import, $"{folder} knows {name[prefix.Length..]}, which knows it again."))
+                            (
+                                name[prefix.Length..],
+                                file.Finding(import, $"{folder} imports {name[prefix.Length..]}, which closes a cycle.")
+                            )
                         );
                 }
             }
@@ -63,7 +69,9 @@ public sealed class CycleTests
         return known.Keys.Order(StringComparer.Ordinal).Select(folder => FindFrom(folder, known, [], done)).OfType<Finding>();
     }
 
-    /// <summary>The import that closes a cycle, looked for in depth; null if there is none that was not found before.</summary>
+    /// <summary>
+    /// Searches depth-first for an import that closes a cycle. Returns null if there is no cycle that has not been reported yet.
+    /// </summary>
     private static Finding? FindFrom(
         string folder,
         Dictionary<string, List<(string Folder, Finding Import)>> known,
@@ -96,6 +104,6 @@ public sealed class CycleTests
         return null;
     }
 
-    /// <summary>Below the project's namespace; empty for the files in that.</summary>
+    /// <summary>The file's namespace relative to the project's root namespace. Empty for the root namespace.</summary>
     private static string FolderOf(SourceFile file) => string.Join('.', file.Namespace);
 }

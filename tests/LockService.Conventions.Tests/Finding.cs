@@ -2,17 +2,17 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>One place that breaks a house rule.</summary>
-/// <param name="Path">The file, relative to the repository.</param>
-/// <param name="Line">The line, from 1.</param>
-/// <param name="Message">What is wrong there and what to do instead.</param>
+/// <summary>A violation of a coding convention.</summary>
+/// <param name="Path">The file's path, relative to the repository root.</param>
+/// <param name="Line">The 1-based line number.</param>
+/// <param name="Message">What is wrong and how to fix it.</param>
 internal sealed record Finding(string Path, int Line, string Message)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Path}:{Line}: {Message}";
 }
 
-/// <summary>What a rule found, as the outcome of a test.</summary>
+/// <summary>Assertions on the findings of a rule.</summary>
 internal static class Findings
 {
     /// <summary>Fails with one line per finding.</summary>
@@ -25,7 +25,9 @@ internal static class Findings
         }
     }
 
-    /// <summary>Proves that a rule can fail: it finds exactly one thing in a bad sample, on this line.</summary>
+    /// <summary>
+    /// Asserts that there is exactly one finding, on the given line. Used with a bad sample to prove that a rule can fail.
+    /// </summary>
     internal static void ShouldBeOneAtLine(this IEnumerable<Finding> findings, int line) =>
         Assert.Equal(line, Assert.Single(findings).Line);
 }

@@ -4,27 +4,44 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>Who may know whom: between projects, and between the folders of the wire client.</summary>
+/// <summary>Enforces the direction of dependencies between projects, and between the namespaces of a project.</summary>
 public sealed class ImportTests
 {
-    /// <summary>The project references each project may have. A new project needs a place here.</summary>
+    /// <summary>The project references that each project may have. Every project under <c>src</c> must be listed.</summary>
     private static readonly Dictionary<string, string[]> s_projects = new()
     {
         ["LockService.ZooKeeper"] = [],
         ["LockService.Contracts"] = [],
         ["LockService.Recipes"] = ["LockService.ZooKeeper"],
-        ["LockService.Node"] = ["LockService.ZooKeeper"],
-        ["LockService.Api"] = ["LockService.Recipes", "LockService.Contracts", "LockService.Node"],
+        ["LockService.EmbeddedStore"] = ["LockService.ZooKeeper"],
+        ["LockService.Api"] = ["LockService.Recipes", "LockService.Contracts", "LockService.EmbeddedStore"],
         ["LockService.Client"] = ["LockService.Contracts"],
         ["LockService.Cli"] = ["LockService.Client"],
     };
 
-    private const string Queueing = "LockService.Recipes.Queueing";
+    private const string Recipes = "LockService.Recipes";
+    private const string Queueing = $"{Recipes}.Queues";
+
+    /// <summary>Ending a lease deletes the configuration keys that are bound to it, so their storage is a layer below leases.</summary>
+    private const string ConfigurationStorage = $"{Recipes}.Configuration.Storage";
+
+    /// <summary>
+    /// The namespace of each primitive. Every Recipes namespace that is not a shared layer counts, so new primitives are covered.
+    /// </summary>
+    private static readonly string[] s_primitives =
+    [
+        .. Repository
+            .Product.Where(file => file.Project == Recipes)
+            .SelectMany(file => file.Namespace.Take(1))
+            .Except(["Store", "Engine", "Bridges", "Leases"])
+            .Select(name => $"{Recipes}.{name}"),
+    ];
 
     private static readonly string[] s_queueCallers = [$"{Queueing}.Enqueueing", $"{Queueing}.Dequeueing", $"{Queueing}.Upkeep"];
 
     /// <summary>
-    /// The namespaces that must not be known in a folder. The wire client's layers are Session, Transport and Protocol, from the top.
+    /// The namespaces that the files in a folder must not use. The ZooKeeper client's layers are, from the top: Session, Transport,
+    /// Protocol.
     /// </summary>
     private static readonly (string Path, string[] Forbidden)[] s_namespaces =
     [
@@ -33,14 +50,13 @@ public sealed class ImportTests
         ("src/LockService.ZooKeeper/*", ["LockService.ZooKeeper.Transport"]),
         ("src/LockService.ZooKeeper/", ["LockService.Recipes", "Microsoft.AspNetCore", "Microsoft.Extensions.Hosting"]),
         ("src/LockService.Recipes/", ["Microsoft.AspNetCore", "Microsoft.Extensions.Hosting"]),
-        // Above these rooms are the primitives, which share a namespace.
-        ("src/LockService.Recipes/Leases/", [Queueing]),
-        ("src/LockService.Recipes/Engine/", ["LockService.Recipes.Leases", "LockService.Recipes.Bridges", Queueing]),
-        (
-            "src/LockService.Recipes/Store/",
-            ["LockService.Recipes.Engine", "LockService.Recipes.Leases", "LockService.Recipes.Bridges", Queueing]
-        ),
-        // What all steps of the queue recipe share, what is known, what becomes of messages, and above that three that do not know each other.
+        // Recipes layers, from the top: the primitives, Leases, Engine and Bridges (independent of each other), Store.
+        ("src/LockService.Recipes/Leases/", s_primitives),
+        ("src/LockService.Recipes/Configuration/Storage/", [$"{Recipes}.Leases", .. s_primitives]),
+        ("src/LockService.Recipes/Engine/", [$"{Recipes}.Leases", $"{Recipes}.Bridges", .. s_primitives]),
+        ("src/LockService.Recipes/Bridges/", [$"{Recipes}.Leases", $"{Recipes}.Engine", .. s_primitives]),
+        ("src/LockService.Recipes/Store/", [$"{Recipes}.Engine", $"{Recipes}.Leases", $"{Recipes}.Bridges", .. s_primitives]),
+        // Queue layers, from the top: Enqueueing, Dequeueing and Upkeep (independent of each other), Deliveries, Backlog, Messages.
         ("src/LockService.Recipes/Queues/Messages/", [$"{Queueing}.Backlog", $"{Queueing}.Deliveries", .. s_queueCallers]),
         ("src/LockService.Recipes/Queues/Backlog/", [$"{Queueing}.Deliveries", .. s_queueCallers]),
         ("src/LockService.Recipes/Queues/Deliveries/", s_queueCallers),
@@ -48,7 +64,7 @@ public sealed class ImportTests
         ("src/LockService.Recipes/Queues/Dequeueing/", [$"{Queueing}.Enqueueing", $"{Queueing}.Upkeep"]),
         ("src/LockService.Recipes/Queues/Upkeep/", [$"{Queueing}.Enqueueing", $"{Queueing}.Dequeueing"]),
         ("src/LockService.Contracts/", ["Microsoft.AspNetCore", "LockService.ZooKeeper", "LockService.Recipes"]),
-        // The settings name the ensemble; nothing else in the service knows what is behind the recipes.
+        // The API configures the ZooKeeper connection in its hosting code. Request handling must go through the recipes.
         ("src/LockService.Api/*", ["LockService.ZooKeeper"]),
         ("src/LockService.Api/Requests/", ["LockService.ZooKeeper"]),
         ("src/LockService.Api/Problems/", ["LockService.ZooKeeper"]),
@@ -56,26 +72,26 @@ public sealed class ImportTests
     ];
 
     [Fact]
-    public void Projects_reference_each_other_one_way() => Repository.Projects.SelectMany(WrongReferences).ShouldBeNone();
+    public void Projects_have_only_allowed_references() => Repository.Projects.SelectMany(WrongReferences).ShouldBeNone();
 
     [Fact]
-    public void A_reference_the_other_way_is_found() =>
+    public void Reference_to_a_higher_level_project_is_reported() =>
         WrongReferences(Project("LockService.Recipes", """<ProjectReference Include="../LockService.Api/LockService.Api.csproj" />"""))
             .ShouldBeOneAtLine(3);
 
     [Fact]
-    public void A_project_without_a_place_is_found() => WrongReferences(Project("LockService.Extras", "")).ShouldBeOneAtLine(1);
+    public void Unlisted_project_is_reported() => WrongReferences(Project("LockService.Extras", "")).ShouldBeOneAtLine(1);
 
     [Fact]
-    public void Contracts_depend_on_nothing() =>
+    public void Contracts_project_has_no_dependencies() =>
         Dependencies(Repository.File("src/LockService.Contracts/LockService.Contracts.csproj")).ShouldBeNone();
 
     [Fact]
-    public void A_dependency_of_the_contracts_is_found() =>
+    public void Dependency_of_the_Contracts_project_is_reported() =>
         Dependencies(Project("LockService.Contracts", """<PackageReference Include="Polly.Core" />""")).ShouldBeOneAtLine(3);
 
     [Fact]
-    public void Lower_layers_do_not_know_higher_ones() => Repository.Product.SelectMany(WrongNamespaces).ShouldBeNone();
+    public void Lower_layers_do_not_depend_on_higher_layers() => Repository.Product.SelectMany(WrongNamespaces).ShouldBeNone();
 
     [Theory]
     [InlineData("src/LockService.ZooKeeper/Protocol/A.cs", "using LockService.ZooKeeper.Session;")]
@@ -84,18 +100,24 @@ public sealed class ImportTests
     [InlineData("src/LockService.ZooKeeper/A.cs", "global using LockService.ZooKeeper.Transport;")]
     [InlineData("src/LockService.Recipes/Locks/A.cs", "using Microsoft.AspNetCore.Http;")]
     [InlineData("src/LockService.Recipes/Store/Commit/A.cs", "using LockService.Recipes.Engine;")]
-    [InlineData("src/LockService.Recipes/Queues/Messages/A.cs", "using LockService.Recipes.Queueing.Backlog;")]
-    [InlineData("src/LockService.Recipes/Queues/Dequeueing/A.cs", "using LockService.Recipes.Queueing.Enqueueing;")]
+    [InlineData("src/LockService.Recipes/Engine/A.cs", "using LockService.Recipes.Counters;")]
+    [InlineData("src/LockService.Recipes/Engine/A.cs", "using LockService.Recipes.Configuration.Storage;")]
+    [InlineData("src/LockService.Recipes/Leases/A.cs", "using LockService.Recipes.Locks;")]
+    [InlineData("src/LockService.Recipes/Leases/A.cs", "using LockService.Recipes.Configuration;")]
+    [InlineData("src/LockService.Recipes/Queues/Messages/A.cs", "using LockService.Recipes.Queues.Backlog;")]
+    [InlineData("src/LockService.Recipes/Queues/Dequeueing/A.cs", "using LockService.Recipes.Queues.Enqueueing;")]
     [InlineData("src/LockService.Api/LockEndpoints.cs", "using static LockService.ZooKeeper.NodePath;")]
-    public void Knowledge_of_a_higher_layer_is_found(string path, string text) =>
+    public void Dependency_on_a_higher_layer_is_reported(string path, string text) =>
         WrongNamespaces(new SourceFile(path, text)).ShouldBeOneAtLine(1);
 
     [Theory]
     [InlineData("src/LockService.ZooKeeper/Session/A.cs", "using LockService.ZooKeeper.Transport;")]
     [InlineData("src/LockService.ZooKeeper/Transport/A.cs", "using LockService.ZooKeeper.Protocol;")]
     [InlineData("src/LockService.ZooKeeper/ZooKeeperClient.cs", "using LockService.ZooKeeper.Session;")]
-    [InlineData("src/LockService.Api/Hosting/SettingsReader.cs", "using LockService.ZooKeeper;")]
-    public void Knowledge_of_a_lower_layer_is_allowed(string path, string text) =>
+    [InlineData("src/LockService.Api/Hosting/StoreOptions.cs", "using LockService.ZooKeeper;")]
+    [InlineData("src/LockService.Recipes/Locks/A.cs", "using LockService.Recipes.Leases;")]
+    [InlineData("src/LockService.Recipes/Leases/A.cs", "using LockService.Recipes.Configuration.Storage;")]
+    public void Dependency_on_a_lower_layer_is_allowed(string path, string text) =>
         WrongNamespaces(new SourceFile(path, text)).ShouldBeNone();
 
     private static SourceFile Project(string name, string item) =>
@@ -105,7 +127,7 @@ public sealed class ImportTests
     {
         if (!s_projects.TryGetValue(project.Project, out string[]? allowed))
         {
-            return [new Finding(project.Path, 1, "This project has no place among the import directions. Give it one in ImportTests.")];
+            return [new Finding(project.Path, 1, "This project is not listed in ImportTests. Add it with its allowed references.")];
         }
 
         return Items(project, "ProjectReference")
@@ -119,7 +141,7 @@ public sealed class ImportTests
             .Select(item => new Finding(
                 project.Path,
                 item.Line,
-                $"{project.Project} must not depend on {item.Include}: every client would, too."
+                $"{project.Project} must not depend on {item.Include}: every client would inherit the dependency."
             ));
 
     private static IEnumerable<(string Include, int Line)> Items(SourceFile project, params string[] kinds) =>
@@ -133,18 +155,19 @@ public sealed class ImportTests
         from rule in s_namespaces
         where IsIn(file, rule.Path)
         from name in Names(file)
+        where !(rule.Path == "src/LockService.Recipes/Leases/" && IsWithin(name.Text, ConfigurationStorage))
         from forbidden in rule.Forbidden
         where IsWithin(name.Text, forbidden) || IsWithin($"{file.Project}.{name.Text}", forbidden)
-        select name.Finding($"{rule.Path} must not know {forbidden}.");
+        select name.Finding($"{rule.Path} must not depend on {forbidden}.");
 
-    /// <summary>A path that ends in a star means the files of that folder without those of its folders.</summary>
+    /// <summary>A path that ends in <c>*</c> matches only the files directly in that folder. Other paths also match subfolders.</summary>
     private static bool IsIn(SourceFile file, string path) =>
-        path.EndsWith('*') ? Path.GetDirectoryName(file.Path) + "/*" == path : file.Path.StartsWith(path, StringComparison.Ordinal);
+        path.EndsWith('*') ? file.Path[..file.Path.LastIndexOf('/')] + "/*" == path : file.Path.StartsWith(path, StringComparison.Ordinal);
 
     private static bool IsWithin(string name, string container) =>
         name == container || name.StartsWith(container + ".", StringComparison.Ordinal);
 
-    /// <summary>The names that are imported or written out, each one once: not also the parts it consists of.</summary>
+    /// <summary>The imported and qualified names in a file. Only complete names are returned, not their prefixes.</summary>
     private static IEnumerable<(string Text, Func<string, Finding> Finding)> Names(SourceFile file)
     {
         IEnumerable<NameSyntax> imported = file.Nodes<UsingDirectiveSyntax>().Select(directive => directive.Name).OfType<NameSyntax>();

@@ -3,18 +3,18 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>An interface is there because two things in the product differ behind it; doubles in tests do not count.</summary>
+/// <summary>An interface needs at least two implementations in the product. Test doubles do not count.</summary>
 public sealed class InterfaceTests
 {
     [Fact]
     public void Every_interface_has_two_implementations() => Superfluous(Repository.Product).ShouldBeNone();
 
     [Fact]
-    public void An_interface_with_one_implementation_is_found() =>
+    public void Interface_with_one_implementation_is_reported() =>
         Superfluous([new("src/P/I.cs", "interface IThing<T>;"), new("src/P/A.cs", "class A : IThing<int>;")]).ShouldBeOneAtLine(1);
 
     [Fact]
-    public void An_interface_with_two_implementations_is_not() =>
+    public void Interface_with_two_implementations_is_allowed() =>
         Superfluous([
                 new("src/P/I.cs", "interface IThing;"),
                 new("src/P/A.cs", "record struct A(int X) : P.IThing; class B : IDisposable, IThing;"),
@@ -32,7 +32,7 @@ public sealed class InterfaceTests
             from type in file.Types.OfType<InterfaceDeclarationSyntax>()
             let count = implementations[type.Identifier.Text].Distinct().Count()
             where count < 2
-            select file.Finding(type.Identifier, $"{type.Identifier.Text} has {count} implementations. An interface needs two.");
+            select file.Finding(type.Identifier, $"{type.Identifier.Text} has {count} implementations. An interface needs at least two.");
     }
 
     private static string SimpleName(TypeSyntax type) =>

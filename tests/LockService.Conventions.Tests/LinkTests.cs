@@ -3,20 +3,20 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>Links of documents to other files here, and to their headings.</summary>
+/// <summary>Checks the relative links and heading anchors in Markdown files.</summary>
 public sealed partial class LinkTests
 {
     private static IEnumerable<SourceFile> Documents => Repository.Files.Where(file => file.Path.EndsWith(".md", StringComparison.Ordinal));
 
     [Fact]
-    public void Every_link_leads_somewhere() => Documents.SelectMany(file => Dead(file, Repository.Files)).ShouldBeNone();
+    public void No_link_is_broken() => Documents.SelectMany(file => Dead(file, Repository.Files)).ShouldBeNone();
 
     [Fact]
-    public void Every_page_is_in_the_navigation_of_the_site() =>
+    public void Every_page_is_in_the_site_navigation() =>
         NotInNavigation(Documents, Repository.File("deploy/site/mkdocs.yml")).ShouldBeNone();
 
     [Fact]
-    public void A_page_that_is_not_there_is_found() =>
+    public void Page_missing_from_the_navigation_is_reported() =>
         NotInNavigation([Sample(""), Other], new("mkdocs.yml", "nav:\n  - A: a.md\n")).ShouldBeOneAtLine(1);
 
     [Theory]
@@ -24,13 +24,14 @@ public sealed partial class LinkTests
     [InlineData("[b](../README.md)")]
     [InlineData("[b](b.md#three)")]
     [InlineData("[b](#three)")]
-    public void A_dead_link_is_found(string link) => Dead(Sample(link), [Sample(link), Other]).ShouldBeOneAtLine(2);
+    public void Broken_link_is_reported(string link) => Dead(Sample(link), [Sample(link), Other]).ShouldBeOneAtLine(2);
 
     [Theory]
     [InlineData("[b](b.md), [b](b.md#two-words-and-code) and [a](#one)")]
     [InlineData("[b](../docs) and [c](https://example.org/c.md)")]
     [InlineData("`[b](c.md)`")]
-    public void Other_links_are_not(string links) => Dead(Sample(links), [Sample(links), Other]).ShouldBeNone();
+    public void Valid_links_external_links_and_code_spans_are_allowed(string links) =>
+        Dead(Sample(links), [Sample(links), Other]).ShouldBeNone();
 
     private static SourceFile Sample(string text) => new("docs/a.md", $"# One\n{text}\n");
 
@@ -40,9 +41,10 @@ public sealed partial class LinkTests
         pages
             .Where(page =>
                 page.Path.StartsWith("docs/", StringComparison.Ordinal)
+                && page.Path != "docs/README.md" // The site publishes it as contents.md.
                 && !site.Lines.Any(line => line.EndsWith($": {page.Path[5..]}", StringComparison.Ordinal))
             )
-            .Select(page => new Finding(page.Path, 1, $"Readers of the site do not find this page. Add it to {site.Path}."));
+            .Select(page => new Finding(page.Path, 1, $"This page is missing from the site navigation. Add it to {site.Path}."));
 
     private static IEnumerable<Finding> Dead(SourceFile file, IReadOnlyList<SourceFile> files) =>
         file.Lines.SelectMany(
@@ -50,7 +52,7 @@ public sealed partial class LinkTests
                 Link()
                     .Matches(Code().Replace(line, ""))
                     .Where(link => !Exists(file, link.Groups[1].Value, link.Groups[2].Value, files))
-                    .Select(link => new Finding(file.Path, i + 1, $"{link.Value} leads nowhere."))
+                    .Select(link => new Finding(file.Path, i + 1, $"Broken link: {link.Value}"))
         );
 
     private static bool Exists(SourceFile from, string path, string heading, IReadOnlyList<SourceFile> files)
@@ -64,7 +66,7 @@ public sealed partial class LinkTests
             : files.Any(file => file.Path == target && file.Lines.Any(line => line.StartsWith('#') && Anchor(line) == heading));
     }
 
-    /// <summary>As GitHub makes it of a heading.</summary>
+    /// <summary>The anchor that GitHub generates for a heading.</summary>
     private static string Anchor(string heading) =>
         NotInAnchor().Replace(heading.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-');
 

@@ -18,36 +18,35 @@ public sealed class NamingTests
     ];
 
     [Fact]
-    public void Type_names_are_nouns_a_user_would_say() =>
-        Repository.Product.Concat(Repository.Tests).SelectMany(EmptyNames).ShouldBeNone();
+    public void No_type_name_has_a_vague_suffix() => Repository.Product.Concat(Repository.Tests).SelectMany(VagueNames).ShouldBeNone();
 
     [Theory]
     [InlineData("class LockManager;")]
     [InlineData("class Outer { struct PathUtil; }")]
     [InlineData("record SessionInfo(int Id);")]
     [InlineData("enum KindBase { }")]
-    public void An_empty_name_is_found(string text) => EmptyNames(new SourceFile("src/P/A.cs", text)).ShouldBeOneAtLine(1);
+    public void Vague_suffix_is_reported(string text) => VagueNames(new SourceFile("src/P/A.cs", text)).ShouldBeOneAtLine(1);
 
     [Fact]
-    public void A_name_that_merely_contains_such_a_word_is_not() =>
-        EmptyNames(new SourceFile("src/P/A.cs", "class Database; class InformedChoice; class Managers;")).ShouldBeNone();
+    public void Name_that_only_contains_a_vague_word_is_allowed() =>
+        VagueNames(new SourceFile("src/P/A.cs", "class Database; class InformedChoice; class Managers;")).ShouldBeNone();
 
     [Fact]
-    public void No_namespace_ends_like_a_type() =>
+    public void No_type_has_the_name_of_a_namespace() =>
         Repository.Product.Concat(Repository.Tests).GroupBy(file => file.Project).SelectMany(NamesUsedTwice).ShouldBeNone();
 
     [Fact]
-    public void A_namespace_that_ends_like_a_type_is_found() =>
+    public void Type_with_the_name_of_a_namespace_is_reported() =>
         NamesUsedTwice([new("src/P/Session/Loop.cs", "namespace P.Session; class Loop;"), new("src/P/Session.cs", "\nclass Session;")])
             .ShouldBeOneAtLine(2);
 
-    private static IEnumerable<Finding> EmptyNames(SourceFile file) =>
+    private static IEnumerable<Finding> VagueNames(SourceFile file) =>
         from type in file.Types
         from ending in s_forbiddenEndings
         where type.Identifier.Text.EndsWith(ending, StringComparison.Ordinal)
-        select file.Finding(type.Identifier, $"{type.Identifier.Text} ends in {ending}, which says nothing. Name what it is.");
+        select file.Finding(type.Identifier, $"{type.Identifier.Text} has the vague suffix {ending}. Name it after what it represents.");
 
-    /// <summary>Within a namespace that ends like a type, the type can only be reached by tricks.</summary>
+    /// <summary>A namespace hides a type with the same name, which then needs an alias or a qualified name.</summary>
     private static IEnumerable<Finding> NamesUsedTwice(IEnumerable<SourceFile> project)
     {
         List<SourceFile> files = [.. project];
@@ -55,6 +54,6 @@ public sealed class NamingTests
         return from file in files
             from type in file.Types
             where namespaces.Contains(type.Identifier.Text)
-            select file.Finding(type.Identifier, $"A namespace of this project is called {type.Identifier.Text} too. Rename one of them.");
+            select file.Finding(type.Identifier, $"This project also has a namespace named {type.Identifier.Text}. Rename one of them.");
     }
 }

@@ -7,7 +7,7 @@ using Xunit;
 namespace LockService.Conventions.Tests;
 
 /// <summary>
-/// Whoever sets an option reads only its comment: it states the default, unless the option is required, and for quantities the range.
+/// The doc comment of an option must state its default, unless the option is required, and its range if it is a number or a duration.
 /// </summary>
 public sealed partial class OptionsTests
 {
@@ -34,24 +34,24 @@ public sealed partial class OptionsTests
     [InlineData("/// <summary>How long. Default 10 s.</summary>", "System.TimeSpan?")]
     [InlineData("// How many. Default 5, range 1 to 10.", "int")]
     [InlineData("/// <summary>The node.</summary>", "string")]
-    public void An_undocumented_option_is_found(string comment, string type) => Undocumented(Option(comment, type)).ShouldBeOneAtLine(4);
+    public void Undocumented_option_is_reported(string comment, string type) => Undocumented(Option(comment, type)).ShouldBeOneAtLine(4);
 
     [Theory]
     [InlineData("/// <summary>How many. Default 5, range 1 to 10.</summary>", "int")]
     [InlineData("/// <summary>How long it lives. No default; 500 ms to 24 h.</summary>", "TimeSpan")]
+    [InlineData("/// <summary>How many. Default 5.</summary>\n[Range(1, 10)]", "int")]
     [InlineData("/// <summary>The node. Default: <c>/lockservice</c>.</summary>", "string")]
-    public void A_documented_option_is_not(string comment, string type) => Undocumented(Option(comment, type)).ShouldBeNone();
+    public void Documented_option_is_allowed(string comment, string type) => Undocumented(Option(comment, type)).ShouldBeNone();
 
     [Fact]
-    public void Only_what_can_be_set_from_outside_is_an_option() =>
+    public void Properties_without_a_public_setter_are_ignored() =>
         Undocumented(Options("internal int A { get; init; } public int B => 1; public int C { get; }")).ShouldBeNone();
 
     [Fact]
-    public void Options_within_options_speak_for_themselves() =>
-        Undocumented(Options("public Other.BOptions B { get; init; } = new();")).ShouldBeNone();
+    public void Nested_options_need_no_default() => Undocumented(Options("public Other.BOptions B { get; init; } = new();")).ShouldBeNone();
 
     [Fact]
-    public void A_required_option_needs_no_default_but_a_range() =>
+    public void Required_option_needs_a_range_but_no_default() =>
         Undocumented(Options("public required string A { get; init; }\npublic required int B { get; init; }")).ShouldBeOneAtLine(2);
 
     private static SourceFile Options(string members) => new("src/P/AOptions.cs", $"record AOptions {{ {members} }}");
@@ -94,10 +94,13 @@ public sealed partial class OptionsTests
             return "its default";
         }
 
-        return s_quantities.Contains(type) && !Range().IsMatch(comment) ? "its range" : null;
+        bool hasRange =
+            Range().IsMatch(comment)
+            || property.AttributeLists.SelectMany(list => list.Attributes).Any(one => one.Name.ToString() == "Range");
+        return s_quantities.Contains(type) && !hasRange ? "its range" : null;
     }
 
-    /// <summary>"range 1 to 10" or "500 ms to 24 h".</summary>
+    /// <summary>Matches text such as "range 1 to 10" or "500 ms to 24 h".</summary>
     [GeneratedRegex(@"\brange\b|\d[^.;]*\bto\b[^.;]*\d", RegexOptions.IgnoreCase)]
     private static partial Regex Range();
 }

@@ -1,9 +1,9 @@
 namespace LockService.Conventions.Tests;
 
-/// <summary>The files of this repository, found from where the tests were built.</summary>
+/// <summary>The files of this repository. Its root is found by searching upward from the test assembly.</summary>
 internal static class Repository
 {
-    /// <summary>What .gitignore names, and git's own directory.</summary>
+    /// <summary>The directories to skip: <c>.git</c>, and those with build output or tool caches.</summary>
     private static readonly string[] s_notTracked =
     [
         ".git",
@@ -23,7 +23,7 @@ internal static class Repository
 
     private static readonly string s_root = FindRoot();
 
-    /// <summary>Every text file that is meant to be tracked.</summary>
+    /// <summary>Every text file outside the skipped directories.</summary>
     internal static IReadOnlyList<SourceFile> Files { get; } = [.. Walk(s_root).Select(Read).OfType<SourceFile>()];
 
     /// <summary>The C# files of the product.</summary>
@@ -45,7 +45,8 @@ internal static class Repository
             directory = Path.GetDirectoryName(directory);
         }
 
-        return directory ?? throw new InvalidOperationException($"No LockService.sln above {AppContext.BaseDirectory}.");
+        return directory
+            ?? throw new InvalidOperationException($"Could not find LockService.sln in a parent of {AppContext.BaseDirectory}.");
     }
 
     private static IEnumerable<string> Walk(string directory) =>

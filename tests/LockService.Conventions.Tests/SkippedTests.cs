@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>A test that does not run proves nothing and is forgotten: fix it or delete it.</summary>
+/// <summary>Skipped tests are banned, because they verify nothing and tend to be forgotten.</summary>
 public sealed class SkippedTests
 {
     [Fact]
@@ -14,7 +14,7 @@ public sealed class SkippedTests
     [InlineData("class A { [Fact(Skip = \"flaky\")] void B() { } }")]
     [InlineData("class A { [Theory(DisplayName = \"x\", Skip = Reasons.Slow)] void B() { } }")]
     [InlineData("class SlowFactAttribute : FactAttribute { public SlowFactAttribute() { Skip = \"slow\"; } }")]
-    public void A_skipped_test_is_found(string text) => Skipped(new SourceFile("tests/P/A.cs", text)).ShouldBeOneAtLine(1);
+    public void Skipped_test_is_reported(string text) => Skipped(new SourceFile("tests/P/A.cs", text)).ShouldBeOneAtLine(1);
 
     private static IEnumerable<Finding> Skipped(SourceFile file) =>
         file.Nodes<AttributeArgumentSyntax>()
@@ -22,5 +22,5 @@ public sealed class SkippedTests
             .Concat<SyntaxNode>(
                 file.Nodes<AssignmentExpressionSyntax>().Where(assignment => assignment.Left.ToString() is "Skip" or "this.Skip")
             )
-            .Select(place => file.Finding(place, "A skipped test. Fix it, or delete it."));
+            .Select(place => file.Finding(place, "This test is skipped. Fix it or delete it."));
 }

@@ -4,12 +4,13 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>One text file of the repository, or a sample in place of one.</summary>
-/// <param name="path">Relative to the repository, with forward slashes.</param>
-/// <param name="text">The whole text.</param>
+/// <summary>A text file in the repository, or an in-memory sample for testing a rule.</summary>
+/// <param name="path">The path relative to the repository root, with forward slashes.</param>
+/// <param name="text">The file's contents.</param>
 internal sealed class SourceFile(string path, string text)
 {
     private readonly Lazy<SyntaxNode> _syntax = new(() => CSharpSyntaxTree.ParseText(text).GetRoot());
+    private SyntaxNode[]? _nodes;
 
     internal string Path { get; } = path;
 
@@ -20,10 +21,10 @@ internal sealed class SourceFile(string path, string text)
     /// <summary>The syntax tree, if this is C#.</summary>
     internal SyntaxNode Syntax => _syntax.Value;
 
-    /// <summary>The project's name: the second part of the path.</summary>
+    /// <summary>The project name, which is the second path segment.</summary>
     internal string Project => Path.Split('/')[1];
 
-    /// <summary>The parts of the file's namespace below that of its project. Folders may share a namespace, so that none ends like a type.</summary>
+    /// <summary>The segments of the file's namespace, relative to the project's root namespace.</summary>
     internal IReadOnlyList<string> Namespace =>
         Nodes<BaseNamespaceDeclarationSyntax>().FirstOrDefault()?.Name.ToString() is { } name
         && name.StartsWith(Project + ".", StringComparison.Ordinal)
@@ -33,8 +34,9 @@ internal sealed class SourceFile(string path, string text)
     /// <summary>All types declared in the file, nested ones included.</summary>
     internal IEnumerable<BaseTypeDeclarationSyntax> Types => Nodes<BaseTypeDeclarationSyntax>();
 
+    /// <summary>The syntax nodes of one type. The node list is cached and shared by all rules.</summary>
     internal IEnumerable<T> Nodes<T>()
-        where T : SyntaxNode => Syntax.DescendantNodes().OfType<T>();
+        where T : SyntaxNode => (_nodes ??= [.. Syntax.DescendantNodes()]).OfType<T>();
 
     internal Finding Finding(SyntaxNodeOrToken place, string message) =>
         new(Path, place.GetLocation()!.GetLineSpan().StartLinePosition.Line + 1, message);

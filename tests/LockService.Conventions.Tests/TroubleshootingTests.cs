@@ -3,12 +3,14 @@ using Xunit;
 
 namespace LockService.Conventions.Tests;
 
-/// <summary>Operators look up warnings in docs/troubleshooting.md by their text, which must be that of the log.</summary>
+/// <summary>
+/// Operators search docs/operations/troubleshooting.md for the text of a logged warning, so the page must match the log messages.
+/// </summary>
 public sealed partial class TroubleshootingTests
 {
-    private const string Page = "docs/troubleshooting.md";
+    private const string Page = "docs/operations/troubleshooting.md";
 
-    /// <summary>The projects whose log is that of the service.</summary>
+    /// <summary>The source files of the server, which excludes the client library and the CLI.</summary>
     private static IEnumerable<SourceFile> Service =>
         Repository.Product.Where(file =>
             !file.Path.StartsWith("src/LockService.Cli/", StringComparison.Ordinal)
@@ -19,18 +21,18 @@ public sealed partial class TroubleshootingTests
     public void Every_warning_has_an_entry() => Service.SelectMany(file => Unexplained(file, Repository.File(Page))).ShouldBeNone();
 
     [Fact]
-    public void Every_entry_is_about_a_warning() => Stale(Repository.File(Page), Service).ShouldBeNone();
+    public void Every_entry_matches_a_warning() => Stale(Repository.File(Page), Service).ShouldBeNone();
 
     [Fact]
-    public void A_warning_without_an_entry_is_found() =>
+    public void Warning_without_an_entry_is_reported() =>
         Unexplained(Log("The disk of {Server} is slow"), Entry("The disk of … is full")).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void An_entry_without_a_warning_is_found() =>
+    public void Entry_without_a_warning_is_reported() =>
         Stale(Entry("The disk of … is full"), [Log("The disk of {Server} is slow")]).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void An_entry_may_have_the_first_words_only() =>
+    public void Entry_may_quote_only_the_start_of_a_warning() =>
         Unexplained(Log("The disk of {Server} is full: {Reason}"), Entry("The disk of … is full")).ShouldBeNone();
 
     private static SourceFile Log(string message) =>
@@ -44,7 +46,7 @@ public sealed partial class TroubleshootingTests
         select new Finding(
             file.Path,
             file.Text[..warning.Index].Count(c => c == '\n') + 1,
-            $"'{warning.Groups[1].Value}' has no entry in {Page}. Say there what the operator should do."
+            $"'{warning.Groups[1].Value}' has no entry in {Page}. Add one that says what the operator should do."
         );
 
     private static IEnumerable<Finding> Stale(SourceFile page, IEnumerable<SourceFile> files)
@@ -52,7 +54,7 @@ public sealed partial class TroubleshootingTests
         string[] warnings = [.. files.SelectMany(file => Warning().Matches(file.Text)).Select(warning => warning.Groups[1].Value)];
         return Entries(page)
             .Where(entry => !warnings.Any(entry.Pattern.IsMatch))
-            .Select(entry => new Finding(page.Path, entry.Line, "No warning begins like this."));
+            .Select(entry => new Finding(page.Path, entry.Line, "No warning starts with this text. Update or remove the entry."));
     }
 
     private static IEnumerable<(int Line, Regex Pattern)> Entries(SourceFile page) =>

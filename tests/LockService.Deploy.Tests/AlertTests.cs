@@ -5,12 +5,12 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>One fault after another happens to an instance with small limits, while Prometheus watches.</summary>
+/// <summary>Injects one fault after another into an instance with small quotas, and checks which alerts a real Prometheus fires.</summary>
 public sealed class AlertTests : IAsyncLifetime
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(3);
 
-    private readonly NodeServer _store = new();
+    private readonly EmbeddedTestServer _store = new();
     private readonly List<string> _fired = [];
     private Link _network = null!;
     private ServiceProcess _service = null!;
@@ -20,7 +20,8 @@ public sealed class AlertTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _network = new Link(_store.Port);
-        string[] settings = ["ZooKeeperMegabytes=1", "MaxWaiters=1", "SweepIntervalMs=1000", "SessionTimeoutMs=60000"];
+        // Small enough to fill quickly, yet large enough that counters reach the limit on names before the limit on bytes.
+        string[] settings = ["ZooKeeperMegabytes=4", "MaxWaiters=1", "SweepIntervalMs=1000", "SessionTimeoutMs=60000"];
         _service = await ServiceProcess.StartAsync(
             ServiceProcess.BuiltAssembly,
             $"127.0.0.1:{_network.Port}",
@@ -41,9 +42,9 @@ public sealed class AlertTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_alert_fires_at_its_fault_and_links_to_its_entry_and_each_panel_finds_its_series()
+    public async Task Every_alert_fires_on_its_fault_and_links_to_its_runbook_and_every_dashboard_query_returns_data()
     {
-        // A slow machine is this fault too, so the alert may be there before.
+        // On a slow machine this alert can already be firing, so the test does not check that it is quiet first.
         _network.Delay(TimeSpan.FromMilliseconds(350));
         await FiresAsync("ZooKeeperSlow", () => PostAsync("counters/slow/increment", new { }));
         _network.Heal();
@@ -64,7 +65,10 @@ public sealed class AlertTests : IAsyncLifetime
         Assert.Equal((await _prometheus.RulesAsync()).Select(rule => (string)rule!["name"]!).Order(), _fired.Order());
         foreach (string query in PanelQueries())
         {
-            Assert.True(await _prometheus.FindsAsync($"count_over_time(({query})[30m:1s])"), $"This panel was empty all the time: {query}");
+            Assert.True(
+                await _prometheus.FindsAsync($"count_over_time(({query})[30m:1s])"),
+                $"This dashboard query never returned data: {query}"
+            );
         }
     }
 
@@ -124,8 +128,8 @@ public sealed class AlertTests : IAsyncLifetime
         });
 
         Assert.DoesNotMatch("<error|<no value>|^ |  ", (string)annotations!["summary"]!);
-        Assert.Equal($"docs/troubleshooting.md#{alert.ToLowerInvariant()}", (string?)annotations["runbook_url"]);
-        Assert.Contains($"### {alert}", await File.ReadAllLinesAsync(Repository.File("docs/troubleshooting.md")));
+        Assert.Equal($"docs/operations/troubleshooting.md#{alert.ToLowerInvariant()}", (string?)annotations["runbook_url"]);
+        Assert.Contains($"### {alert}", await File.ReadAllLinesAsync(Repository.File("docs/operations/troubleshooting.md")));
         _fired.Add(alert);
     }
 
@@ -139,7 +143,7 @@ public sealed class AlertTests : IAsyncLifetime
 
     private static Task TenTimesAsync(Func<Task> call) => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => call()));
 
-    /// <summary>Looks seldom: nothing changes between two evaluations.</summary>
+    /// <summary>Polls slowly, because alerts change only when Prometheus evaluates its rules.</summary>
     private static Task UntilAsync(string reason, Func<Task<bool>> condition) =>
         Eventually.TrueAsync(
             reason,

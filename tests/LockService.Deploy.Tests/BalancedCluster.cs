@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>Three instances on three ZooKeepers, behind HAProxy with <c>deploy/haproxy.cfg</c>. They are updated as docs/deployment.md says.</summary>
+/// <summary>Three instances on three ZooKeepers, behind HAProxy with <c>deploy/haproxy.cfg</c>. Updates follow docs/operations/deployment.md.</summary>
 internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDisposable
 {
     private static readonly string[] s_names = ["one", "two", "three"];
@@ -34,7 +34,7 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         await AllAreUsedAsync();
     }
 
-    /// <summary>HAProxy is not told that the old one goes, only at which port the new one is.</summary>
+    /// <summary>HAProxy must detect the old instance's shutdown by itself. It is only given the new instance's port.</summary>
     internal async Task ReplaceInstanceAsync(int index, string assembly)
     {
         ServiceProcess old = _instances[index];
@@ -83,7 +83,7 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         using var admin = new TcpClient();
         await admin.ConnectAsync("127.0.0.1", _adminPort);
         await admin.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"{command}\n"));
-        using var answer = new StreamReader(admin.GetStream());
-        return await answer.ReadToEndAsync();
+        using var response = new StreamReader(admin.GetStream());
+        return await response.ReadToEndAsync();
     }
 }

@@ -2,46 +2,58 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>What operators install, in the programs that read it. The category <c>Deploy</c> runs with <c>tests/run.sh --deploy</c> only.</summary>
+/// <summary>
+/// Checks the deployment files with the tools that consume them. Tests in the <c>Deploy</c> category need root or take minutes, and run only
+/// with <c>tests/run.sh --deploy</c>.
+/// </summary>
 public sealed class InstallationTests
 {
     [Fact]
     public Task Helm_renders_the_chart_with_five_sets_of_values() => Shell.RunAsync("chart.sh");
 
     [Fact]
-    public Task Systemd_accepts_the_unit_and_finds_it_hardened() => Shell.RunAsync("unit.sh");
+    public Task Systemd_accepts_the_unit_and_rates_it_as_hardened() => Shell.RunAsync("unit.sh");
 
     [Fact]
     public Task HAProxy_accepts_its_configuration() => Shell.RunAsync("haproxy.sh");
 
     [Fact]
-    public Task The_script_of_the_page_starts_three_instances_and_three_servers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
+    public Task Scripts_pass_shellcheck_and_those_for_users_are_POSIX() => Shell.RunAsync("shellcheck.sh");
+
+    [Fact]
+    public Task GitHub_workflows_pass_actionlint() => Shell.RunAsync("workflows.sh");
+
+    [Fact]
+    public Task Documented_manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
+
+    [Fact]
+    public Task Run_script_starts_ZooKeeper_and_the_service_and_stops_both_on_SIGINT() => Shell.RunAsync("run-script.sh", "prebuilt");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task The_image_is_small_keeps_its_state_and_tells_its_health_and_what_it_lacks() => Shell.RunAsync("image.sh");
+    public Task Run_script_builds_and_starts_the_service_in_a_fresh_copy_of_the_repository() => Shell.RunAsync("run-script.sh", "real");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task The_program_of_the_image_is_built_for_arm64() => Shell.RunAsync("image-arm64.sh");
+    public Task Image_is_small_keeps_its_state_and_reports_health_and_missing_settings() => Shell.RunAsync("image.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task Compose_serves_without_any_one_ZooKeeper() => Shell.RunAsync("compose.sh");
+    public Task Image_cross_compiles_for_arm64() => Shell.RunAsync("image-arm64.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task Kubernetes_accepts_the_chart_and_its_containers_serve() => Shell.RunAsync("kubernetes.sh");
+    public Task Compose_serves_the_five_calls_and_survives_the_loss_of_any_one_ZooKeeper() => Shell.RunAsync("compose.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task The_Debian_package_is_installed_run_updated_and_removed() => Shell.RunAsync("debian.sh");
+    public Task Kubernetes_accepts_the_chart_and_its_containers_serve_requests() => Shell.RunAsync("kubernetes.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task The_script_for_laptops_starts_a_ZooKeeper_and_the_service() => Shell.RunAsync("laptop.sh");
+    public Task Debian_package_can_be_installed_run_upgraded_and_purged() => Shell.RunAsync("debian.sh");
 
     [Fact]
     [Trait("Category", "Deploy")]
-    public Task The_site_is_built() => Shell.RunAsync("site.sh");
+    public Task Documentation_site_builds() => Shell.RunAsync("site.sh");
 }

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>Retries as docs/errors.md says: under the same key, without an answer and after 503 and 504. Any other refusal fails the test.</summary>
+/// <summary>Retries with the same idempotency key after a connection error, 503 or 504. Any other error fails the test.</summary>
 internal sealed class RetryingCaller(Uri address) : IDisposable
 {
     private const int MaxAttempts = 30;
@@ -16,7 +16,7 @@ internal sealed class RetryingCaller(Uri address) : IDisposable
 
     internal int Succeeded => _succeeded;
 
-    /// <summary>The attempts that had to be repeated.</summary>
+    /// <summary>The attempts that had to be retried.</summary>
     internal ConcurrentQueue<string> Failures { get; } = new();
 
     internal Task<JsonNode> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);

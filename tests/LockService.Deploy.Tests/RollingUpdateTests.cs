@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>Instances and ZooKeeper's servers are replaced one after another, while callers count, renew, contend for a lock and wait in a queue.</summary>
+/// <summary>Replaces instances and ZooKeeper servers one at a time while clients increment, renew, contend for a lock and wait.</summary>
 [Trait("Category", "Deploy")]
 public sealed class RollingUpdateTests : IAsyncLifetime
 {
@@ -34,7 +34,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ten_rounds_lose_no_request_no_lease_and_no_place_in_a_queue()
+    public async Task Ten_rounds_lose_no_request_no_lease_and_no_queue_position()
     {
         await _cluster.StartAsync(ServiceProcess.BuiltAssembly);
         for (int round = 0; round < 10; round++)
@@ -82,7 +82,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         {
             await _cluster.ReplaceInstanceAsync(i, assembly);
             int before = _witness.Entered;
-            await Eventually.TrueAsync("the lock has gone round these instances", () => _witness.Entered > before + 10);
+            await Eventually.TrueAsync("the lock has changed hands ten more times", () => _witness.Entered > before + 10);
         }
     }
 
@@ -135,7 +135,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         await ReleaseAsync("busy", lease);
     }
 
-    /// <returns>The fencing tokens that they will get, in the order in which they came.</returns>
+    /// <returns>The waiters' fencing tokens, in arrival order.</returns>
     private async Task<List<Task<long>>> QueueUpAsync()
     {
         List<Task<long>> waiters = [];
@@ -156,7 +156,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     }
 
     private Task QueueHasAsync(int waiters) =>
-        Eventually.TrueAsync($"{waiters} callers wait", async () =>
+        Eventually.TrueAsync($"{waiters} clients wait", async () =>
             (int)(await _prompt.GetAsync("locks/queue"))["queueLength"]! == waiters
         );
 

@@ -2,15 +2,19 @@ using System.Diagnostics;
 using LockService.Testing;
 using Xunit;
 
-// The tests share one container engine, and a build beside a rolling update would be a fault of its own.
+// The tests share one container engine, and a concurrent build would starve a rolling update of CPU.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>Commands of bash, in an empty directory and after <c>Scripts/common.sh</c>. All that they start ends with the test, however that ends.</summary>
+/// <summary>
+/// Runs bash commands in an empty directory, after <c>Scripts/common.sh</c>. Their processes are killed when the test ends, even if it crashes.
+/// </summary>
 internal sealed class Shell : IAsyncDisposable
 {
-    /// <summary>Prints the exit code of the commands. When the pipe from the test process closes, it kills their process group and removes their directory.</summary>
+    /// <summary>
+    /// Prints the exit code of the commands. When the pipe from the test process closes, kills their process group and removes their directory.
+    /// </summary>
     private const string Watchdog = """
         set -m
         {
@@ -44,15 +48,15 @@ internal sealed class Shell : IAsyncDisposable
         _process = Process.Start(start)!;
     }
 
-    /// <summary>What was printed so far.</summary>
+    /// <summary>The output so far.</summary>
     internal string[] Output => File.ReadAllLines(OutputFile);
 
     private string OutputFile => Path.Combine(_directory.FullName, "output");
 
-    /// <summary>Runs a file of <c>Scripts</c>, which must succeed. Its lines that begin with "Figure: " are reported.</summary>
+    /// <summary>Runs a script in <c>Scripts</c>, which must succeed. Output lines that start with "Figure: " are reported.</summary>
     internal static async Task RunAsync(string script, params string[] arguments)
     {
-        await using var shell = new Shell($"source \"$scripts/{script}\"", arguments);
+        await using var shell = new Shell($"source \"$SCRIPTS/{script}\"", arguments);
         string? exitCode = await Eventually.CompletesAsync(
             $"{script} ends",
             shell._process.StandardOutput.ReadLineAsync(),
@@ -62,7 +66,7 @@ internal sealed class Shell : IAsyncDisposable
         Report(shell.Output.Where(line => line.StartsWith("Figure: ", StringComparison.Ordinal)));
     }
 
-    /// <summary>Adds to what <c>tests/run.sh</c> prints at its end.</summary>
+    /// <summary>Adds lines to the report that <c>tests/run.sh</c> prints at the end.</summary>
     internal static void Report(params IEnumerable<string> lines) =>
         File.AppendAllLines(
             Path.Combine(Directory.CreateDirectory(Repository.File("artifacts/test-results")).FullName, "deploy.txt"),

@@ -8,19 +8,19 @@ using LockService.Testing;
 namespace LockService.FaultTests;
 
 /// <summary>
-/// A run of the suite: a new cluster, clients of all kinds, faults for a while, then none, and the questions whether all is well again and whether
-/// the clients were ever told something that was not so.
+/// One run of the fault suite. It starts a cluster, runs the workloads while nemeses inject faults, heals the cluster, and then checks that
+/// the service has recovered and that no response violated a guarantee.
 /// </summary>
 internal sealed class FaultRun(FaultRunOptions options)
 {
-    /// <summary>Clients who were cut off may repeat for two minutes until they know.</summary>
+    /// <summary>How long the clients get to finish. They may retry for two minutes after they are asked to stop.</summary>
     private static readonly TimeSpan s_clientsEnd = TimeSpan.FromMinutes(4);
 
     private readonly TimeProvider _clock = TimeProvider.System;
     private readonly long _start = TimeProvider.System.GetTimestamp();
 
-    /// <summary>Runs.</summary>
-    /// <exception cref="Exception">The suite itself failed; what the service does wrong is in the report.</exception>
+    /// <summary>Performs the run.</summary>
+    /// <exception cref="Exception">The suite itself failed. Violations by the service are returned in the report instead.</exception>
     internal async Task<FaultReport> RunAsync()
     {
         await using FaultCluster cluster = await (
@@ -50,7 +50,8 @@ internal sealed class FaultRun(FaultRunOptions options)
         var convergence = new Convergence(cluster, _clock);
         try
         {
-            await convergence.HealAsync();
+            await convergence.RepairAsync();
+            await convergence.ServeAgainAsync(store);
         }
         catch (TimeoutException)
         {
@@ -58,7 +59,6 @@ internal sealed class FaultRun(FaultRunOptions options)
             throw;
         }
 
-        await convergence.ServeAgainAsync(store);
         await clientsStop.CancelAsync();
         await Eventually.CompletesAsync("all clients end", clients, s_clientsEnd);
         await convergence.SettleAsync(workloads);
@@ -66,7 +66,8 @@ internal sealed class FaultRun(FaultRunOptions options)
         await beating;
         if (options.Calm == TimeSpan.Zero)
         {
-            // A short run is over before the processes have compiled what they do. How late leases end is reported then; the simulation checks it.
+            // A short run ends before JIT compilation has settled, so lease overshoot gets the allowance for faults throughout. The
+            // simulation checks the strict limit.
             scheduler.Timeline.WarmedUp = _clock.GetElapsedTime(_start);
         }
 
@@ -80,7 +81,7 @@ internal sealed class FaultRun(FaultRunOptions options)
             Store = cluster.Ensemble is { } ensemble ? $"ZooKeeper {await ensemble.Servers[0].VersionAsync()}" : "the embedded store",
             Faulty = faultsEnded - faultsBegan,
             Kills = KillsOf(cluster),
-            Silences = [.. scheduler.Timeline.SilencesByThemselves],
+            Silences = [.. scheduler.Timeline.UnexplainedSilences],
             Operations = workloads.ToDictionary(workload => workload.Name, workload => workload.Operations),
             Pulses = pulse.Written,
             Sockets = (
@@ -101,7 +102,7 @@ internal sealed class FaultRun(FaultRunOptions options)
 
     private async Task StopWhenEnoughAsync(FaultCluster cluster, IReadOnlyList<IWorkload> workloads, CancellationTokenSource faults)
     {
-        // On the embedded store clients make 200,000 operations before the first fault.
+        // Count from here: on the embedded store, the warm-up alone can reach 200,000 operations.
         long before = workloads.Sum(workload => workload.Operations);
         while (
             !faults.IsCancellationRequested
@@ -117,7 +118,10 @@ internal sealed class FaultRun(FaultRunOptions options)
 
     private static int KillsOf(FaultCluster cluster) => cluster.Instances.Sum(instance => instance.Kills);
 
-    /// <summary>What is needed to find out what happened and is gone with the cluster: when faults struck, and what the servers and instances told.</summary>
+    /// <summary>
+    /// Saves the evidence that would be deleted with the cluster: the fault timeline, the servers' logs and transactions, and the
+    /// instances' logs.
+    /// </summary>
     private static async Task KeepAsync(FaultCluster cluster, FaultTimeline timeline)
     {
         string directory = Repository.File("artifacts/test-results/evidence");

@@ -5,36 +5,38 @@ using LockService.Testing;
 
 namespace LockService.FaultTests;
 
-/// <summary>What a run is to do.</summary>
+/// <summary>The parameters of a <see cref="FaultRun"/>.</summary>
 internal sealed record FaultRunOptions
 {
     /// <summary>The service's assembly. Default: the one built with the tests.</summary>
     internal string Assembly { get; init; } = ServiceProcess.BuiltAssembly;
 
-    /// <summary>Whether the state is in the embedded store of the first instance. Default: no, in three servers of ZooKeeper.</summary>
+    /// <summary>Whether to use the first instance's embedded store instead of a ZooKeeper ensemble. Default: false.</summary>
     internal bool IsEmbedded { get; init; }
 
-    /// <summary>How long clients work at first, so that everything was in use once. Default: 5 s.</summary>
+    /// <summary>How long the workloads run at the start to warm the processes up. Default: 5 s.</summary>
     internal TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long they work then before anything breaks, to see what the service does when all is well. Default: not at all.</summary>
+    /// <summary>How long they then run without faults, to measure normal behaviour. Default: zero.</summary>
     internal TimeSpan Calm { get; init; }
 
-    /// <summary>How long faults strike. Warming up, the calm and about a minute come on top.</summary>
+    /// <summary>
+    /// How long faults are injected. The whole run also includes <see cref="WarmUp"/>, <see cref="Calm"/> and about a minute of checks.
+    /// </summary>
     internal required TimeSpan Duration { get; init; }
 
-    /// <summary>How many instances are killed before faults end, if that is sooner. Default: any number.</summary>
+    /// <summary>Ends the faults early after this many instance kills. Default: no limit.</summary>
     internal int Kills { get; init; } = int.MaxValue;
 
-    /// <summary>How many operations clients make while faults strike, if they do so in less time. Default: any number.</summary>
+    /// <summary>Ends the faults early after this many operations under faults. Default: no limit.</summary>
     internal long Operations { get; init; } = long.MaxValue;
 
-    /// <summary>Which faults and operations there are; when exactly they meet depends on the machine.</summary>
+    /// <summary>The seed for the choice of faults and operations. Their exact timing still depends on the machine.</summary>
     internal required int Seed { get; init; }
 
-    /// <summary>The faults, each with how often it is chosen among those of its target.</summary>
+    /// <summary>The nemeses, each with its weight among the nemeses of the same target.</summary>
     internal required IReadOnlyList<(INemesis Nemesis, int Weight)> Nemeses { get; init; }
 
-    /// <summary>The clients, given the seed and when the history begins, as a timestamp. Default: all there are.</summary>
+    /// <summary>Creates the workloads from the cluster, the seed and the run's start timestamp. Default: all workloads.</summary>
     internal Func<FaultCluster, int, long, IReadOnlyList<IWorkload>> Workloads { get; init; } = WorkloadSet.All;
 }

@@ -8,10 +8,11 @@ using Xunit.Abstractions;
 
 namespace LockService.FaultTests;
 
-/// <summary>
-/// The suite. <c>LOCKSERVICE_FAULT_MINUTES</c> is how long faults strike; without it a short run with the same seed every time, without the faults
-/// that last longest. <c>LOCKSERVICE_FAULT_OPERATIONS</c> ends them after so many operations, if that is sooner. <c>LOCKSERVICE_SEED</c> repeats a run's choices.
-/// </summary>
+/// <summary>Runs the fault suite. By default it is a short run with a fixed seed and without the longest faults.</summary>
+/// <remarks>
+/// <c>LOCKSERVICE_FAULT_MINUTES</c> selects a long run with that many minutes of faults. <c>LOCKSERVICE_FAULT_OPERATIONS</c> ends the
+/// faults early after that many operations. <c>LOCKSERVICE_SEED</c> repeats the choices of an earlier run.
+/// </remarks>
 public sealed class FaultSuiteTests(ITestOutputHelper output)
 {
     private const int ShortSeed = 20_261;
@@ -19,18 +20,19 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
     private static readonly TimeSpan s_short = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(60);
 
-    /// <summary>More than a slow machine needs for so many kills.</summary>
+    /// <summary>Enough time for <see cref="Kills"/> kills on a slow machine.</summary>
     private static readonly TimeSpan s_untilKilled = TimeSpan.FromMinutes(20);
 
-    /// <summary>Until the six processes have compiled what they run often, which keeps two cores busy for so long.</summary>
+    /// <summary>JIT compilation in the six processes keeps two cores busy for about this long.</summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromMinutes(3);
 
-    /// <summary>The embedded store is for long runs. In short ones the tests of its own project kill it.</summary>
+    /// <summary>Only long runs include the embedded store. Its own test project covers crashes in the shorter tiers.</summary>
     public static TheoryData<string> Stores => Number("LOCKSERVICE_FAULT_MINUTES") is null ? ["zookeeper"] : ["zookeeper", "embedded"];
 
     [Theory]
+    [Trait("Category", "Integration")]
     [MemberData(nameof(Stores))]
-    public async Task No_promise_is_broken_whatever_breaks(string store)
+    public async Task Guarantees_hold_under_random_faults(string store)
     {
         bool isEmbedded = store == "embedded";
         double? minutes = Number("LOCKSERVICE_FAULT_MINUTES");
@@ -52,25 +54,23 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
         Assert.NotEmpty(report.Recoveries);
     }
 
-    /// <summary>Only in long runs. The short one has the same clients, and some kills.</summary>
+    /// <summary>The short run uses the same workloads, with only a few kills.</summary>
     [Fact]
-    public async Task Each_time_has_one_message_and_each_group_its_order_over_a_hundred_kills()
+    [Trait("Category", "Long")]
+    public async Task Schedules_and_message_groups_stay_correct_over_100_instance_kills()
     {
-        if (Number("LOCKSERVICE_FAULT_MINUTES") is not null)
+        var options = new FaultRunOptions
         {
-            var options = new FaultRunOptions
-            {
-                Duration = s_untilKilled,
-                Kills = Kills,
-                Seed = Seeds.Draw(output.WriteLine),
-                Nemeses = [(InstanceNemeses.Kill, 1), (InstanceNemeses.KillAll, 1), (InstanceNemeses.CrashLoop, 1)],
-                Workloads = WorkloadSet.OfQueues,
-            };
+            Duration = s_untilKilled,
+            Kills = Kills,
+            Seed = Seeds.Draw(output.WriteLine),
+            Nemeses = [(InstanceNemeses.Kill, 1), (InstanceNemeses.KillAll, 1), (InstanceNemeses.CrashLoop, 1)],
+            Workloads = WorkloadSet.OfQueues,
+        };
 
-            FaultReport report = await RunAsync(options, "kills");
+        FaultReport report = await RunAsync(options, "kills");
 
-            Assert.InRange(report.Kills, Kills, int.MaxValue);
-        }
+        Assert.InRange(report.Kills, Kills, int.MaxValue);
     }
 
     private async Task<FaultReport> RunAsync(FaultRunOptions options, string name)

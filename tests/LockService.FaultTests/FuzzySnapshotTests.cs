@@ -7,54 +7,29 @@ using Xunit;
 
 namespace LockService.FaultTests;
 
-/// <summary>
-/// Servers write and send snapshots while transactions go on. Who starts from one has a part of what came after its beginning, and repeats
-/// all of that. From 3.9.4 on a node may exist afterwards and be in no list (ZOOKEEPER-4846).
-/// </summary>
-public sealed class FuzzySnapshotTests : IAsyncLifetime
+/// <summary>Locks must survive a ZooKeeper restart from a fuzzy snapshot.</summary>
+/// <remarks>
+/// Snapshots are taken while transactions continue, so they contain some changes that the server then replays from the log. Since 3.9.4,
+/// replaying a delete and re-create can leave a znode that exists but is missing from its parent's child list (ZOOKEEPER-4846).
+/// </remarks>
+[Trait("Category", "Integration")]
+public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) : IClassFixture<FuzzySnapshotTests.Processes>
 {
-    private ZooKeeperServer _server = null!;
-    private ServiceProcess _service = null!;
-    private ZooKeeperClient _client = null!;
-
-    public async Task InitializeAsync()
-    {
-        _server = await ZooKeeperServer.StartNewAsync(
-            new ZooKeeperServerOptions
-            {
-                // The name of a snapshot tells with which transaction it began.
-                SystemProperties = new Dictionary<string, string> { ["zookeeper.serializeLastProcessedZxid.enabled"] = "false" },
-            }
-        );
-        _client = new ZooKeeperClient(
-            new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) }
-        );
-        _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            _server.ConnectString,
-            "--LockService:SessionTimeoutMs=60000"
-        );
-        await _service.ReadyAsync();
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _service.DisposeAsync();
-        await _client.DisposeAsync();
-        await _server.DisposeAsync();
-    }
+    private readonly ZooKeeperServer _server = processes.Server;
+    private readonly ServiceProcess _service = processes.Service;
+    private readonly ZooKeeperClient _client = processes.Client;
 
     [Fact]
-    public async Task Whoever_holds_a_lock_is_found_by_those_who_come_after_a_restart_from_a_snapshot()
+    public async Task Held_locks_stay_held_after_a_restart_from_a_fuzzy_snapshot()
     {
-        // There were such nodes before, which the grants below make anew.
+        // Create and delete the znodes first, so that the grants below re-create them.
         string[] locks = ["alone", "joined", "handed", "both-a", "both-b"];
         foreach (string name in locks)
         {
             await ReleaseAsync(name, await AcquireAsync(name));
         }
 
-        CreatedNode begun = await _client.CreateAsync("/begun", default, CreateMode.Persistent);
+        CreatedNode begun = await _client.CreateAsync("/begun-", default, CreateMode.PersistentSequential);
 
         await AcquireAsync("alone");
         JsonElement first = await AcquireAsync("handed");
@@ -77,21 +52,21 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
                 new Uri($"/v1/locks/{name}/acquire", UriKind.Relative),
                 new { ttlMs = 600_000 }
             );
-            Assert.True(refused.StatusCode == HttpStatusCode.Conflict, $"{name} is granted although somebody holds it.");
+            Assert.True(refused.StatusCode == HttpStatusCode.Conflict, $"{name} was granted although it is held.");
             Assert.Equal(name == "joined" ? 2 : 1, (await StateAsync(name)).GetProperty("holders").GetArrayLength());
         }
     }
 
     [Fact]
-    public async Task A_lock_that_was_handed_over_while_the_snapshot_was_written_is_given_to_nobody_twice()
+    public async Task Lock_handed_over_during_the_snapshot_keeps_only_its_last_holder()
     {
         const int Callers = 20;
         JsonElement[] former = new JsonElement[Callers];
         JsonElement holder = await AcquireAsync("busy");
-        CreatedNode begun = await _client.CreateAsync("/begun", default, CreateMode.Persistent);
+        CreatedNode begun = await _client.CreateAsync("/begun-", default, CreateMode.PersistentSequential);
         for (int i = 0; i < Callers; i++)
         {
-            // Every third one finds the lock free, and its node is made anew.
+            // Every third client finds the lock free, so that its znode is deleted and re-created.
             Task<JsonElement>? next = i % 3 == 0 ? null : AcquireAsync("busy", waitMs: 60_000);
             await (next is null ? Task.CompletedTask : WaitersAsync("busy", 1));
             await ReleaseAsync("busy", former[i] = holder);
@@ -119,10 +94,10 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_waits_keeps_his_place_over_a_restart_from_a_snapshot()
+    public async Task Waiter_keeps_its_position_after_a_restart_from_a_fuzzy_snapshot()
     {
         await ReleaseAsync("queue", await AcquireAsync("queue"));
-        CreatedNode begun = await _client.CreateAsync("/begun", default, CreateMode.Persistent);
+        CreatedNode begun = await _client.CreateAsync("/begun-", default, CreateMode.PersistentSequential);
         JsonElement holder = await AcquireAsync("queue");
         Task<JsonElement> first = AcquireAsync("queue", waitMs: 60_000);
         await WaitersAsync("queue", 1);
@@ -151,11 +126,18 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
     private async Task RestartAsync(CreatedNode begun)
     {
         await _server.RestartFromSnapshotBegunAtAsync(begun.Stat!.Value.CreatedZxid);
-        await Eventually.TrueAsync("ready again", async () =>
-        {
-            using HttpResponseMessage answer = await _service.Http.GetAsync(new Uri("/readyz", UriKind.Relative));
-            return answer.StatusCode == HttpStatusCode.OK;
-        });
+        // A server that is starting may accept a connection and never respond. The client then waits for a third of its session timeout.
+        var deadline = TimeSpan.FromMinutes(2);
+        await Eventually.TrueAsync(
+            "ready again",
+            async () =>
+            {
+                using HttpResponseMessage response = await _service.Http.GetAsync(new Uri("/readyz", UriKind.Relative));
+                return response.StatusCode == HttpStatusCode.OK;
+            },
+            deadline
+        );
+        await Eventually.CompletesAsync("the test's own client is connected again", _client.WhenConnectedAsync(), deadline);
     }
 
     private Task<JsonElement> AcquireAsync(string name, int waitMs = 0, string mode = "exclusive") =>
@@ -174,9 +156,46 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
 
     private async Task<JsonElement> PostAsync(string path, object body)
     {
-        using HttpResponseMessage answer = await _service.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body);
-        string text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, $"{path}: {answer.StatusCode} {text}");
+        using HttpResponseMessage response = await _service.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body);
+        string text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, $"{path}: {response.StatusCode} {text}");
         return JsonDocument.Parse(text.Length > 0 ? text : "{}").RootElement;
+    }
+
+    /// <summary>One server and one instance for all tests, which use different lock names.</summary>
+    public sealed class Processes : IAsyncLifetime
+    {
+        internal ZooKeeperServer Server { get; private set; } = null!;
+
+        internal ServiceProcess Service { get; private set; } = null!;
+
+        internal ZooKeeperClient Client { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            Server = await ZooKeeperServer.StartNewAsync(
+                new ZooKeeperServerOptions
+                {
+                    // Make the server take a snapshot's starting zxid from its file name, which the tests change.
+                    SystemProperties = new Dictionary<string, string> { ["zookeeper.serializeLastProcessedZxid.enabled"] = "false" },
+                }
+            );
+            Client = new ZooKeeperClient(
+                new ZooKeeperOptions { Servers = ConnectString.Parse(Server.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) }
+            );
+            Service = await ServiceProcess.StartAsync(
+                ServiceProcess.BuiltAssembly,
+                Server.ConnectString,
+                "--LockService:SessionTimeoutMs=60000"
+            );
+            await Service.ReadyAsync();
+        }
+
+        public async Task DisposeAsync()
+        {
+            await Service.DisposeAsync();
+            await Client.DisposeAsync();
+            await Server.DisposeAsync();
+        }
     }
 }

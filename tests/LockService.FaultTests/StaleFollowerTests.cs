@@ -11,13 +11,17 @@ using Xunit;
 namespace LockService.FaultTests;
 
 /// <summary>
-/// Z9: one instance works on the leader, the other one on a follower that does not hear of it yet. What the first one has acknowledged the second
-/// one must know, whatever it is asked.
+/// Checks that reads are linearizable on a stale follower. One instance is connected to the leader, and another to a follower whose
+/// replication is stalled. The second must see every write that the first has acknowledged.
 /// </summary>
 [Collection(nameof(ClusterProbe))]
+[Trait("Category", "Integration")]
 public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
 {
-    /// <summary>How long the follower hears nothing after it was asked. Who answers within it answers from what the follower knows.</summary>
+    /// <summary>
+    /// How long replication stays stalled after the request is sent. A response within this time can only come from the follower's stale
+    /// state.
+    /// </summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromMilliseconds(500);
 
     private readonly List<Link> _links = [];
@@ -30,7 +34,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await probe.WholeAsync();
+        await probe.RecoveredAsync();
         ZooKeeperServer leader = await probe.Cluster.LeaderAsync(new Random(1), CancellationToken.None);
         ZooKeeperServer late = await probe.Cluster.FollowerAsync(new Random(1), CancellationToken.None);
         Bind(Ahead, probe.Cluster.NumberOf(leader));
@@ -40,7 +44,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         _toLeader = probe.Cluster.Between(probe.Cluster.NumberOf(late), probe.Cluster.NumberOf(leader));
         _links.AddRange(_toLeader);
 
-        // Only the one link is left to each of them.
+        // Each instance can now reach only its assigned server.
         await Eventually.TrueAsync("both are connected", () =>
             Ahead.ToZooKeeper[probe.Cluster.NumberOf(leader)].Greetings.Count > 0
             && Behind.ToZooKeeper[probe.Cluster.NumberOf(late)].Greetings.Count > 0
@@ -52,11 +56,11 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     {
         await _lateClient.DisposeAsync();
         _links.ForEach(link => link.Heal());
-        await probe.WholeAsync();
+        await probe.RecoveredAsync();
     }
 
     [Fact]
-    public async Task A_counter_that_was_raised_elsewhere_is_read_as_it_is()
+    public async Task Counter_read_on_a_stale_follower_returns_the_latest_value()
     {
         await PostAsync(Ahead, "/v1/counters/hits/increment", new { });
         await _lateClient.SyncAsync("/");
@@ -65,7 +69,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
             async () =>
             {
                 await PostAsync(Ahead, "/v1/counters/hits/increment", new { });
-                // Without this the test would show nothing: who asks the follower alone hears what was.
+                // Confirm that the follower really is stale. Otherwise the test would prove nothing.
                 NodeData? node = await _lateClient.GetDataAsync("/lockservice/counters/hits");
                 Assert.Equal("1", Encoding.ASCII.GetString(node!.Data.Span));
             },
@@ -81,7 +85,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lock_that_was_taken_or_released_elsewhere_is_seen_as_it_is()
+    public async Task Lock_requests_on_a_stale_follower_see_the_latest_acquire_and_release()
     {
         JsonElement lease = default;
         JsonElement state = await BehindAsync(
@@ -90,7 +94,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         );
         Assert.True(state.GetProperty("held").GetBoolean());
 
-        // Who is refused must not be refused for a holder who had left before he asked.
+        // An acquire must not be rejected because of a holder that had already released.
         JsonElement next = await BehindAsync(
             () => ReleaseAsync(lease),
             () => PostAsync(Behind, "/v1/locks/report/acquire", new { ttlMs = 60_000 })
@@ -108,7 +112,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_that_was_enqueued_or_acknowledged_elsewhere_is_found_or_gone()
+    public async Task Queue_requests_on_a_stale_follower_see_the_latest_enqueue_and_ack()
     {
         JsonElement queue = await BehindAsync(
             () => PostAsync(Ahead, "/v1/queues/mail/enqueue", new { body = 1 }),
@@ -123,7 +127,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         );
         Assert.Equal(0, queue.GetProperty("leased").GetInt64());
 
-        // Nobody is told that there is nothing when there is something.
+        // A dequeue must not return empty after an acknowledged enqueue.
         Message(await BehindAsync(() => PostAsync(Ahead, "/v1/queues/mail/enqueue", new { body = 2 }), DequeueAsync), 2);
 
         Task<JsonElement> DequeueAsync() => PostAsync(Behind, "/v1/queues/mail/dequeue", new { });
@@ -135,7 +139,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         }
     }
 
-    /// <summary>Asks after a change which the follower does not hear of until some time after the question.</summary>
+    /// <summary>Stalls replication, makes a change, sends the request, and resumes replication after a delay.</summary>
     private async Task<JsonElement> BehindAsync(Func<Task> change, Func<Task<JsonElement>> ask)
     {
         Array.ForEach([.. _toLeader], link => link.Stall(ProxyDirections.ToClient));
@@ -159,22 +163,27 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         }
     }
 
-    private static async Task<JsonElement> PostAsync(Instance instance, string path, object body)
-    {
-        using HttpResponseMessage response = await instance.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body);
-        return await ReadAsync(response);
-    }
+    private static Task<JsonElement> PostAsync(Instance instance, string path, object body) =>
+        SendAsync(() => instance.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body));
 
-    private static async Task<JsonElement> GetAsync(Instance instance, string path)
-    {
-        using HttpResponseMessage response = await instance.Http.GetAsync(new Uri(path, UriKind.Relative));
-        return await ReadAsync(response);
-    }
+    private static Task<JsonElement> GetAsync(Instance instance, string path) =>
+        SendAsync(() => instance.Http.GetAsync(new Uri(path, UriKind.Relative)));
 
-    private static async Task<JsonElement> ReadAsync(HttpResponseMessage response)
+    /// <summary>
+    /// Retries a 503. On a loaded machine the stall can outlast the request's deadline, and a 503 is then the correct response: it applies
+    /// nothing and returns no stale state.
+    /// </summary>
+    private static async Task<JsonElement> SendAsync(Func<Task<HttpResponseMessage>> send)
     {
-        string text = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, $"{(int)response.StatusCode} {text}");
+        HttpStatusCode status = default;
+        string text = "";
+        await Eventually.TrueAsync("the instance returns a status other than 503", async () =>
+        {
+            using HttpResponseMessage response = await send();
+            (status, text) = (response.StatusCode, await response.Content.ReadAsStringAsync());
+            return status != HttpStatusCode.ServiceUnavailable;
+        });
+        Assert.True(status < HttpStatusCode.MultipleChoices, $"{(int)status} {text}");
         return text.Length == 0 ? default : JsonElement.Parse(text);
     }
 }

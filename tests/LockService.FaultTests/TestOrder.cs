@@ -1,4 +1,4 @@
 using Xunit;
 
-// What one test breaks, or only loads, must not disturb another one.
+// Run the tests sequentially, so that one test's faults and load cannot disturb another.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Instances of the service's inner part in one process, all on one root of one ZooKeeper, and a client to look at the nodes.</summary>
+/// <summary>Several service instances in one process that share one ZooKeeper root, and a client for inspecting the znodes.</summary>
 internal sealed class Instances : IAsyncDisposable
 {
     private readonly List<Coordination> _started = [];
@@ -21,25 +21,25 @@ internal sealed class Instances : IAsyncDisposable
 
     internal string Chroot { get; }
 
-    /// <summary>A session of its own, that sees the nodes as they are.</summary>
+    /// <summary>A separate session for inspecting and changing znodes directly.</summary>
     internal ZooKeeperClient Observer { get; }
 
     internal static async Task<Instances> OnAsync(ZooKeeperFixture zooKeeper) =>
         new(zooKeeper.Server.ConnectString, await zooKeeper.NewRootAsync());
 
-    /// <summary>The same on a server that the test has for itself.</summary>
+    /// <summary>Creates the instances on a server that the test owns.</summary>
     internal static Instances On(TestServer server) => new(server.ConnectString, "");
 
     /// <summary>Starts an instance.</summary>
-    /// <param name="servers">Where it finds ZooKeeper, if not directly: a proxy.</param>
-    /// <param name="change">Changes to its options.</param>
+    /// <param name="servers">The connect string, such as that of a proxy; null to connect directly.</param>
+    /// <param name="change">Modifies the default options.</param>
     internal Coordination Start(string? servers = null, Func<CoordinationOptions, CoordinationOptions>? change = null)
     {
         var options = new CoordinationOptions
         {
             ZooKeeper = ConnectString.Parse((servers ?? Servers) + Chroot),
             SessionTimeout = TimeSpan.FromSeconds(4),
-            // What strikes the next transaction is meant for another one.
+            // A generous deadline, so that a slow machine does not fail the test.
             StoreDeadline = TimeSpan.FromSeconds(20),
         };
         var instance = new Coordination(change?.Invoke(options) ?? options, TimeProvider.System, NullLoggerFactory.Instance);
@@ -55,7 +55,7 @@ internal sealed class Instances : IAsyncDisposable
 
     internal static async Task<LockGrant> GrantedAsync(Task<AcquireResult> acquiring)
     {
-        AcquireResult result = await Eventually.CompletesAsync("the acquisition is answered", acquiring);
+        AcquireResult result = await Eventually.CompletesAsync("the acquire completes", acquiring);
         return Assert.IsType<AcquireResult.Granted>(result).Grant;
     }
 

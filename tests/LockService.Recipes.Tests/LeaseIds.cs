@@ -1,6 +1,6 @@
 namespace LockService.Recipes.Tests;
 
-/// <summary>Leads from the nodes of leases on locks to their ids.</summary>
+/// <summary>Builds the id of a lock's lease from the name of its znode.</summary>
 internal static class LeaseIds
 {
     internal static string Of(string lockName, string node) => $"{node}.{lockName}";

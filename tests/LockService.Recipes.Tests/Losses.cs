@@ -1,52 +1,77 @@
 using LockService.Recipes.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
+using Xunit;
+using Xunit.Abstractions;
 using Xunit.Sdk;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>What can become of a transaction on its way.</summary>
+/// <summary>The ways in which a transaction or its reply can be lost.</summary>
 public enum Loss
 {
-    /// <summary>It is applied; its answer is lost with the connection.</summary>
+    /// <summary>The transaction is applied, and the connection drops before the reply.</summary>
     Reply,
 
-    /// <summary>It reaches nobody.</summary>
+    /// <summary>The connection drops before the request reaches the server.</summary>
     Request,
 
-    /// <summary>It is applied; the connection breaks in the middle of the answer.</summary>
+    /// <summary>The transaction is applied, and the connection is reset in the middle of the reply.</summary>
     HalfTheReply,
 
-    /// <summary>It is applied; the session ends before anybody has heard of it.</summary>
+    /// <summary>The transaction is applied, the reply is lost, and the session expires.</summary>
     ReplyAndSession,
 
-    /// <summary>It reaches nobody, and the session ends.</summary>
+    /// <summary>The request is lost, and the session expires.</summary>
     RequestAndSession,
 }
 
-/// <summary>Losses for tests of every change.</summary>
+/// <summary>Runs a test once for each of several loss cases, concurrently.</summary>
+/// <param name="test">Receives the loss, and the number of versions after which the commit pipeline's sequence znode is replaced.</param>
+public delegate Task LossRunner(Func<Loss, int, Task> test);
+
+/// <summary>The tests that move a session between servers share one ensemble.</summary>
+[CollectionDefinition(nameof(SharedEnsemble))]
+public sealed class SharedEnsemble : ICollectionFixture<EnsembleFixture>;
+
+/// <summary>Injects each kind of <see cref="Loss"/> into a write under test.</summary>
 internal static class Losses
 {
-    /// <summary>
-    /// Runs a test under every loss, on a marker that gives way to the next one at that moment, and on one that does not; all at the same
-    /// time, since each of them mostly waits for a new connection.
-    /// </summary>
-    /// <param name="test">Is given the loss, and how often a marker is changed.</param>
-    internal static Task OfEveryKindAsync(Func<Loss, int, Task> test) =>
-        Task.WhenAll(
-            from loss in Enum.GetValues<Loss>()
-            from markerVersions in (int[])[1, LaneMarker.MaxVersion]
-            select NamedAsync($"{loss} lost, {(markerVersions == 1 ? "the marker rotates" : "the marker stays")}", () =>
-                test(loss, markerVersions)
-            )
-        );
+    /// <summary>Every loss, once with a sequence znode that is replaced after every batch and once with a stable sequence znode.</summary>
+    private static readonly (Loss Loss, int MarkerVersions)[] s_cases =
+    [
+        .. from loss in Enum.GetValues<Loss>()
+        from sequenceZnodeVersions in (int[])[1, SequenceZnode.MaxVersion]
+        select (loss, sequenceZnodeVersions),
+    ];
 
-    /// <summary>Runs a test of every change, of what was applied and of what was not, on sessions that go on with another server of an ensemble.</summary>
-    /// <param name="test">Is given an instance, the change, the loss, and what sets the loss up.</param>
-    internal static async Task OfAMovedSessionAsync<TChange>(Func<TestInstance, TChange, Loss, Func<Func<Task?, Task>>, Task> test)
+    /// <summary>The <see cref="LossRunner"/> for all ten cases.</summary>
+    internal static Task OfEveryKindAsync(Func<Loss, int, Task> test) => RunAsync(s_cases, test);
+
+    /// <summary>A <see cref="LossRunner"/> for two random cases: one in which the session survives and one in which it expires.</summary>
+    /// <param name="output">Receives the seed.</param>
+    internal static LossRunner Sample(ITestOutputHelper output) =>
+        test =>
+        {
+            var random = new Random(Seeds.Draw(output.WriteLine));
+            return RunAsync(
+                s_cases.GroupBy(one => one.Loss.EndsSession()).Select(group => group.ElementAt(random.Next(group.Count()))),
+                test
+            );
+        };
+
+    /// <summary>
+    /// Runs a test for every kind of write, with a lost request and with a lost reply, while the session moves to another server of an
+    /// ensemble.
+    /// </summary>
+    /// <param name="ensemble">A running ensemble, which other tests may use too.</param>
+    /// <param name="test">Receives an instance, the kind of write, the loss, and the function that arms the fault.</param>
+    internal static async Task OfAMovedSessionAsync<TChange>(
+        ZooKeeperEnsemble ensemble,
+        Func<TestInstance, TChange, Loss, Func<Func<Task?, Task>>, Task> test
+    )
         where TChange : struct, Enum
     {
-        await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync();
         await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(ensemble.ConnectString) });
         (TChange Change, Loss Loss)[] all =
         [
@@ -54,8 +79,9 @@ internal static class Losses
         ];
         await Task.WhenAll(all.Select((one, turn) => NamedAsync($"{one.Change}, {one.Loss} lost", async () =>
                     {
-                        await root.CreateAsync($"/test-{turn}");
-                        await using TestInstance instance = await TestInstance.StartAsync(ensemble.Servers[turn % 3], $"/test-{turn}");
+                        string chroot = $"/test-{Guid.NewGuid():N}";
+                        await root.CreateAsync(chroot);
+                        await using TestInstance instance = await TestInstance.StartAsync(ensemble.Servers[turn % 3], chroot);
                         await test(instance, one.Change, one.Loss, () =>
                         {
                             Func<Task?, Task> lose = Arrange(instance, one.Loss);
@@ -70,7 +96,16 @@ internal static class Losses
                     })));
     }
 
-    /// <summary>A failure says under which circumstances.</summary>
+    private static Task RunAsync(IEnumerable<(Loss Loss, int MarkerVersions)> cases, Func<Loss, int, Task> test) =>
+        Task.WhenAll(
+            cases.Select(one =>
+                NamedAsync($"{one.Loss} lost, {(one.MarkerVersions == 1 ? "rotating sequence znode" : "stable sequence znode")}", () =>
+                    test(one.Loss, one.MarkerVersions)
+                )
+            )
+        );
+
+    /// <summary>Runs a test, and prefixes a failure with the description of its case.</summary>
     private static async Task NamedAsync(string circumstances, Func<Task> test)
     {
         try
@@ -85,10 +120,10 @@ internal static class Losses
 
     internal static bool EndsSession(this Loss loss) => loss is Loss.ReplyAndSession or Loss.RequestAndSession;
 
-    /// <summary>Sets the fault up for the next change.</summary>
+    /// <summary>Arms the fault for the next write.</summary>
     /// <returns>
-    /// What completes the loss, given a call that may be answered without a change, since the other instance was faster; null if it must
-    /// strike.
+    /// A function that waits for the fault and, if required, expires the session. Pass it the call if that call may finish without a write,
+    /// and null if the fault must occur.
     /// </returns>
     internal static Func<Task?, Task> Arrange(TestInstance instance, Loss loss)
     {

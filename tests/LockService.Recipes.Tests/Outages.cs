@@ -3,22 +3,25 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Outages that begin between the steps of a call.</summary>
+/// <summary>Injects an outage between the steps of a call.</summary>
 internal static class Outages
 {
-    /// <summary>Runs a test once for each moment of a call. It is given a name of its own, and what makes the call and tells how that failed.</summary>
+    /// <summary>
+    /// Runs a test repeatedly, with the outage starting 2 ms later each time. The test receives a unique name, and a function that runs the
+    /// call and returns its exception.
+    /// </summary>
     internal static async Task AtEveryMomentAsync(
         VirtualSite site,
         VirtualNetwork network,
         Func<string, Func<Func<Task>, Task<Exception?>>, Task> test
     )
     {
-        // Timers know whole milliseconds.
+        // Timers have a resolution of one millisecond.
         network.Latency = TimeSpan.FromMilliseconds(2);
         await site.PassAsync(TimeSpan.FromSeconds(5));
         for (int ms = 1; ms < 50; ms += 2)
         {
-            // The first call after an outage has more steps than others.
+            // Warm up, because the first call after an outage takes extra steps.
             await test($"before-{ms}", Record.ExceptionAsync);
             await test($"at-{ms}", async call =>
             {

@@ -3,16 +3,16 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Whether things happen in time, which can be told where time is virtual: there no machine is too slow.</summary>
+/// <summary>Assertions on durations in virtual time, where the speed of the machine does not matter.</summary>
 internal static class Punctuality
 {
-    /// <summary>What the end of a lease takes until everybody knows: a look at what is due, some requests, and a look by the test.</summary>
+    /// <summary>The tolerance, which covers a timer tick, a few requests and one poll by the test.</summary>
     private static readonly TimeSpan s_notice = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Asserts that something took its time and no more.</summary>
-    /// <param name="site">Where it happened.</param>
-    /// <param name="since">When it began.</param>
-    /// <param name="time">How long it had to take.</param>
+    /// <summary>Asserts that the elapsed virtual time equals the expected time, within the tolerance.</summary>
+    /// <param name="site">The simulated site.</param>
+    /// <param name="since">The start time.</param>
+    /// <param name="time">The expected duration.</param>
     internal static void AssertTook(this VirtualSite site, TimeSpan since, TimeSpan time) =>
         Assert.InRange(site.Now - since, time, time + s_notice);
 }

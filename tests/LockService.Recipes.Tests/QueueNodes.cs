@@ -1,20 +1,20 @@
 using System.Text;
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues.Storage;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>A queue as its nodes show it, past the service.</summary>
+/// <summary>Inspects the znodes of a queue directly, bypassing the service.</summary>
 internal sealed class QueueNodes(ZooKeeperClient client, string queue)
 {
-    /// <summary>The queue's nodes; null if there is no such queue.</summary>
+    /// <summary>The queue's paths; null if the queue does not exist.</summary>
     internal async Task<QueueTree?> TreeAsync() =>
         await client.GetDataAsync($"/lockservice/queues/{queue}") is { } pointer
             ? new QueueTree("/lockservice", queue, Encoding.ASCII.GetString(pointer.Data.Span))
             : null;
 
-    /// <summary>The paths of all nodes of a kind, in no particular order; none if there is no such queue.</summary>
-    internal async Task<IReadOnlyList<string>> PathsAsync(Shelf shelf)
+    /// <summary>The paths of all messages in a folder, in no particular order; empty if the queue does not exist.</summary>
+    internal async Task<IReadOnlyList<string>> PathsAsync(QueueFolder shelf)
     {
         if (await TreeAsync() is not { } tree)
         {
@@ -22,14 +22,14 @@ internal sealed class QueueNodes(ZooKeeperClient client, string queue)
         }
 
         var paths = new List<string>();
-        foreach (string segment in (await client.GetChildrenAsync(tree.Shelf(shelf)))?.Names ?? [])
+        foreach (string segment in (await client.GetChildrenAsync(tree.Folder(shelf)))?.Names ?? [])
         {
-            string path = $"{tree.Shelf(shelf)}/{segment}";
+            string path = $"{tree.Folder(shelf)}/{segment}";
             paths.AddRange(((await client.GetChildrenAsync(path))?.Names ?? []).Select(name => $"{path}/{name}"));
         }
 
         return paths;
     }
 
-    internal async Task<int> CountAsync(Shelf shelf) => (await PathsAsync(shelf)).Count;
+    internal async Task<int> CountAsync(QueueFolder shelf) => (await PathsAsync(shelf)).Count;
 }

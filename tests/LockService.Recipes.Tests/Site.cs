@@ -1,10 +1,11 @@
+using LockService.Recipes.Queues;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Three instances of one service, each behind a network of its own, on a ZooKeeper of their own; any of it can be disturbed.</summary>
+/// <summary>Three service instances on one ZooKeeper server, each behind its own fault-injecting proxy.</summary>
 internal sealed class Site : IAsyncDisposable
 {
     internal const int Instances = 3;
@@ -19,10 +20,10 @@ internal sealed class Site : IAsyncDisposable
         _instances = [.. Enumerable.Range(0, Instances).Select(_ => new SiteInstance(new ZooKeeperProxy(server.Port)))];
     }
 
-    /// <summary>One instance, the one that is at its place now.</summary>
+    /// <summary>The instance that currently occupies a slot.</summary>
     internal SiteInstance this[int index] => Volatile.Read(ref _instances[index % Instances]);
 
-    /// <summary>Breaks the connection of an instance, with or without what it was just about to hear or to say.</summary>
+    /// <summary>Drops an instance's connection: before its next write, before its next reply, or immediately.</summary>
     internal void Disturb(int index, Random random)
     {
         ZooKeeperProxy proxy = this[index].Proxy;
@@ -40,7 +41,7 @@ internal sealed class Site : IAsyncDisposable
         }
     }
 
-    /// <summary>Replaces an instance by a new one on the same network; the old one answers those whom it serves and ends.</summary>
+    /// <summary>Replaces an instance with a new one behind the same proxy. The old one shuts down gracefully.</summary>
     internal void Replace(int index)
     {
         SiteInstance old = this[index];
@@ -49,13 +50,12 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>
-    /// Kills an instance: nothing leaves it any more, to ZooKeeper or to those whom it serves, and its sessions are open until they expire. A
-    /// new one on a new network takes its place.
+    /// Simulates a crash: the instance sends nothing more to ZooKeeper or its clients, and its sessions stay open until they expire. A new
+    /// instance with a new proxy takes its slot.
     /// </summary>
-    /// <param name="index">Which.</param>
+    /// <param name="index">The instance's slot.</param>
     /// <param name="closesConnections">
-    /// Whether the operating system closes its connections, as it does for a process that was killed; if not, they go dead, as those of a
-    /// machine without power do.
+    /// True to reset the connections, as for a killed process; false to leave them hanging, as after a power failure.
     /// </param>
     internal void Kill(int index, bool closesConnections)
     {
@@ -75,8 +75,8 @@ internal sealed class Site : IAsyncDisposable
     }
 }
 
-/// <summary>An instance of a site.</summary>
-/// <param name="proxy">Its network.</param>
+/// <summary>One instance of a <see cref="Site"/>.</summary>
+/// <param name="proxy">The proxy between the instance and ZooKeeper.</param>
 internal sealed class SiteInstance(ZooKeeperProxy proxy)
 {
     private readonly TaskCompletionSource _death = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -93,18 +93,18 @@ internal sealed class SiteInstance(ZooKeeperProxy proxy)
 
     internal ZooKeeperProxy Proxy => proxy;
 
-    /// <summary>Calls the instance, as a client does: if it dies, he hears nothing more of it.</summary>
-    /// <exception cref="EffectUnknownException">Also: the instance died before it answered.</exception>
-    internal async Task<T> CallAsync<T>(Func<Queues, Task<T>> call)
+    /// <summary>Calls the instance as a client would, receiving no response if the instance dies.</summary>
+    /// <exception cref="EffectUnknownException">The outcome is unknown, or the instance died before it responded.</exception>
+    internal async Task<T> CallAsync<T>(Func<QueueRecipe, Task<T>> call)
     {
         Task<T> answer = call(_instance.Queues);
         return await Task.WhenAny(answer, _death.Task) == answer ? await answer : throw new EffectUnknownException("The instance is dead.");
     }
 
-    /// <summary>From now on nothing leaves it.</summary>
+    /// <summary>Cuts the instance off from ZooKeeper and from its clients.</summary>
     internal void Die(bool closesConnections)
     {
-        // A request that is in the proxy already was sent before; what comes later, the closing of sessions above all, stays there.
+        // Stall the proxy, so that nothing more reaches ZooKeeper, in particular no request to close the session.
         proxy.Stall();
         proxy.Refuse();
         if (closesConnections)
@@ -115,13 +115,13 @@ internal sealed class SiteInstance(ZooKeeperProxy proxy)
         _death.SetResult();
     }
 
-    /// <summary>Frees what the instance needs, and its network if it is dead.</summary>
+    /// <summary>Disposes the instance, and its proxy if the instance is dead.</summary>
     internal async Task EndAsync()
     {
         await _instance.DisposeAsync();
         if (_death.Task.IsCompleted)
         {
-            // Cuts its connections before it lets anything pass again.
+            // Disposing the proxy cuts its connections without forwarding the stalled data.
             proxy.Dispose();
         }
     }

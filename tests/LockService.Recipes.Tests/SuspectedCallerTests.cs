@@ -1,21 +1,28 @@
+using LockService.Recipes.Elections;
+using LockService.Recipes.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Tests.Queues;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Callers that wait, and whose machines may have gone without a word.</summary>
+/// <summary>Waiting clients whose hosts have stopped responding.</summary>
 public sealed class SuspectedCallerTests
 {
-    /// <summary>Longer than all leases in these tests: what was granted to nobody would have ended and been granted to the next one meanwhile.</summary>
+    /// <summary>
+    /// Longer than all TTLs in these tests, so that a lease wrongly granted to a silent client would have expired by then.
+    /// </summary>
     private static readonly TimeSpan s_long = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(1);
 
-    public static TheoryData<string> Kinds => ["lock", "lock under a key", "several locks", "permits", "lead", "task of the loader"];
+    public static TheoryData<string> Kinds => ["lock", "keyed lock", "multi-lock", "permits", "lead", "once loader"];
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task A_caller_that_may_have_gone_is_granted_nothing_keeps_its_place_and_holds_nobody_up(string kind) =>
+    public Task Suspected_waiter_is_skipped_but_keeps_its_queue_position(string kind) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -46,7 +53,7 @@ public sealed class SuspectedCallerTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Callers_that_have_gone_hold_nothing_up_once_their_connections_have_ended(string kind) =>
+    public Task Suspected_waiters_block_nothing_after_their_connections_close(string kind) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -71,10 +78,10 @@ public sealed class SuspectedCallerTests
         });
 
     [Fact]
-    public Task A_message_goes_past_consumers_that_may_have_gone_and_that_does_not_count_as_a_delivery() =>
+    public Task Message_skips_suspected_consumers_without_counting_a_delivery() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, default);
             var liveness = new CallerLiveness();
             Task<IReadOnlyList<LeasedMessage>>[] silent =
@@ -95,13 +102,13 @@ public sealed class SuspectedCallerTests
             Assert.Equal((2, 1), (QueueTests.Number(second), second.DeliveryCount));
         });
 
-    /// <returns>The lease.</returns>
+    /// <returns>The lease id.</returns>
     private static async Task<string> AcquireAsync(
         Coordination instance,
         string kind,
         string owner,
         CallerLiveness? liveness,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new AcquireOptions
@@ -119,14 +126,18 @@ public sealed class SuspectedCallerTests
         switch (kind)
         {
             case "lock":
-                return Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("x", options, cancellation)).Grant.LeaseId;
-            case "lock under a key":
+                return Assert
+                    .IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("x", options, cancellationToken))
+                    .Grant.LeaseId;
+            case "keyed lock":
                 options = options with { Key = new KeyedRequest("test", owner, new byte[32]) };
-                return Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("x", options, cancellation)).Grant.LeaseId;
-            case "several locks":
+                return Assert
+                    .IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("x", options, cancellationToken))
+                    .Grant.LeaseId;
+            case "multi-lock":
                 LockMember[] members = [new("x", LockMode.Exclusive), new("y", LockMode.Exclusive)];
                 return Assert
-                    .IsType<AcquireResult.Granted>(await instance.MultiLocks.AcquireAsync(members, options, cancellation))
+                    .IsType<AcquireResult.Granted>(await instance.MultiLocks.AcquireAsync(members, options, cancellationToken))
                     .Grant.LeaseId;
             case "permits":
                 var permits = new PermitOptions
@@ -138,7 +149,7 @@ public sealed class SuspectedCallerTests
                     Liveness = liveness,
                 };
                 return Assert
-                    .IsType<PermitResult.Granted>(await instance.Semaphores.AcquireAsync("x", permits, cancellation))
+                    .IsType<PermitResult.Granted>(await instance.Semaphores.AcquireAsync("x", permits, cancellationToken))
                     .Grant.LeaseId;
             case "lead":
                 var campaign = new CampaignOptions
@@ -149,10 +160,10 @@ public sealed class SuspectedCallerTests
                     Liveness = liveness,
                 };
                 return Assert
-                    .IsType<CampaignResult.Elected>(await instance.Elections.CampaignAsync("x", campaign, cancellation))
+                    .IsType<CampaignResult.Elected>(await instance.Elections.CampaignAsync("x", campaign, cancellationToken))
                     .Leadership.LeaseId;
             default:
-                return Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("x", options, cancellation)).Grant.LeaseId;
+                return Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("x", options, cancellationToken)).Grant.LeaseId;
         }
     }
 
@@ -161,10 +172,10 @@ public sealed class SuspectedCallerTests
             await (
                 kind switch
                 {
-                    "several locks" => instance.MultiLocks.ReleaseAsync(lease, null),
+                    "multi-lock" => instance.MultiLocks.ReleaseAsync(lease, null),
                     "permits" => instance.Semaphores.ReleaseAsync("x", lease, null),
                     "lead" => instance.Elections.ResignAsync("x", lease, null, null),
-                    "task of the loader" => instance.Once.ReleaseAsync("x", lease, null),
+                    "once loader" => instance.Once.ReleaseAsync("x", lease, null),
                     _ => instance.Locks.ReleaseAsync("x", lease, null),
                 }
             )

@@ -1,8 +1,22 @@
-using LockService.Recipes.Leases;
-using LockService.Recipes.Queueing;
-using LockService.Recipes.Store;
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Fences;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Semaphores;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.Recipes.Transactions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
@@ -10,127 +24,125 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>What one service instance has of commit lanes, locks, counters and queues, behind a network of its own that fails on demand.</summary>
+/// <summary>A service instance without HTTP or background tasks. It reaches ZooKeeper through a proxy that injects faults.</summary>
 internal sealed class TestInstance : IAsyncDisposable
 {
     private readonly TestServer _server;
     private readonly Coordination _instance;
 
-    private TestInstance(TestServer server, string chroot, TimeSpan? storeDeadline, int markerVersions)
+    private TestInstance(TestServer server, string chroot, TimeSpan? storeDeadline, int sequenceZnodeVersions, ILoggerFactory? logs)
     {
         _server = server;
         Chroot = chroot;
         Proxy = new ZooKeeperProxy(server.Port);
         Options = new CoordinationOptions
         {
-            // Named as often as servers of an ensemble: a client goes on to the next one at once, but waits longer after every round.
+            // List the proxy four times, like an ensemble: the client tries the next server at once, and backs off only after all.
             ZooKeeper = ConnectString.Parse(string.Join(',', Enumerable.Repeat(Proxy.ConnectString, 4)) + chroot),
             StoreDeadline = storeDeadline ?? TimeSpan.FromSeconds(20),
-            MarkerVersions = markerVersions,
+            SequenceZnodeVersions = sequenceZnodeVersions,
         };
-        _instance = new Coordination(Options, TimeProvider.System, new OneLog(LockLog), keepsHouse: false);
+        _instance = new Coordination(Options, TimeProvider.System, logs ?? new ForceReleaseLogs(LockLog), runsBackgroundTasks: false);
         Direct = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString + chroot) });
     }
 
-    /// <summary>Another instance of the same service is started with the same chroot.</summary>
+    /// <summary>Instances with the same chroot share their state.</summary>
     internal string Chroot { get; }
 
     internal ZooKeeperProxy Proxy { get; }
 
     internal CoordinationOptions Options { get; }
 
-    internal RecipeServices Services => _instance.Services;
+    internal string Id => _instance.Get<InstanceLifetime>().Id;
 
-    internal string Id => _instance.Services.InstanceId;
+    internal SessionKeeper Sessions => _instance.Get<SessionKeeper>();
 
-    internal SessionKeeper Sessions => _instance.Services.Sessions;
+    internal StoreReader Store => _instance.Get<StoreReader>();
 
-    internal StoreCalls Store => _instance.Services.Store;
+    internal CommitPipelines Pipelines => _instance.Get<CommitPipelines>();
 
-    internal GroupCommitters Lanes => _instance.Services.Lanes;
+    internal IdempotentRequests Keyed => _instance.Get<IdempotentRequests>();
 
-    internal QueueServices QueueServices => _instance.Queueing;
+    internal LockRecipe Locks => _instance.Locks;
 
-    internal LeaseServices Held => _instance.Held;
-
-    internal IdempotentRequests Keyed => _instance.Services.Keyed;
-
-    internal Locks Locks => _instance.Locks;
-
-    internal MultiLocks MultiLocks => _instance.MultiLocks;
+    internal MultiLockRecipe MultiLocks => _instance.MultiLocks;
 
     internal ManyLeases ManyLeases => _instance.Leases;
 
-    internal Elections Elections => _instance.Elections;
+    internal ElectionRecipe Elections => _instance.Elections;
 
-    internal Semaphores Semaphores => _instance.Semaphores;
+    internal SemaphoreRecipe Semaphores => _instance.Semaphores;
 
-    internal Groups Groups => _instance.Groups;
+    internal GroupRecipe Groups => _instance.Groups;
 
-    internal Counters Counters => _instance.Counters;
+    internal CounterRecipe Counters => _instance.Counters;
 
-    internal RateLimits RateLimits => _instance.RateLimits;
+    internal RateLimitRecipe RateLimits => _instance.RateLimits;
 
-    internal Transactions Transactions => _instance.Transactions;
+    internal TransactionRecipe Transactions => _instance.Transactions;
 
-    internal Configuration Configuration => _instance.Configuration;
+    internal ConfigurationRecipe Configuration => _instance.Configuration;
 
-    internal Fences Fences => _instance.Fences;
+    internal FenceRecipe Fences => _instance.Fences;
 
-    internal Once Once => _instance.Once;
+    internal OnceRecipe Once => _instance.Once;
 
-    internal LeaseObserver Leases => _instance.Services.Leases;
+    internal LeaseObserver Leases => _instance.Get<LeaseObserver>();
 
-    /// <summary>What the locks log.</summary>
-    internal RecordingLogger<Locks> LockLog { get; } = new();
+    /// <summary>The log of forced releases.</summary>
+    internal RecordingLogger<ForceRelease> LockLog { get; } = new();
 
-    /// <summary>Not started: its writes would be struck by faults that are meant for others.</summary>
-    internal SharedClock Time => _instance.Services.Time;
+    /// <summary>The shared clock. It is not started, because its writes would consume the faults that a test injects.</summary>
+    internal SharedClock Time => _instance.Get<SharedClock>();
 
-    internal Barriers Barriers => _instance.Barriers;
+    internal BarrierRecipe Barriers => _instance.Barriers;
 
-    internal Queues Queues => _instance.Queues;
+    internal QueueRecipe Queues => _instance.Queues;
 
-    /// <summary>What the tree holds of the queue that most tests use.</summary>
+    /// <summary>The znodes of the queue "q", which most tests use.</summary>
     internal QueueNodes Queue => new(Direct, "q");
 
-    /// <summary>Another client's view of the same tree, past the proxy.</summary>
+    /// <summary>A separate ZooKeeper client with the same chroot, which bypasses the proxy.</summary>
     internal ZooKeeperClient Direct { get; }
 
     /// <param name="fixture">The shared server.</param>
-    /// <param name="chroot">Where another instance of the same service lives; by default a service of its own.</param>
+    /// <param name="chroot">The chroot of another instance, to share its state. Default: a new, empty one.</param>
     /// <param name="storeDeadline">Default: 20 s, far more than a test needs.</param>
-    /// <param name="markerVersions">How often a lane's marker is changed before the next one; default: never in a test's time.</param>
+    /// <param name="sequenceZnodeVersions">The number of batches after which a pipeline replaces its sequence znode.</param>
     internal static async Task<TestInstance> StartAsync(
         ZooKeeperFixture fixture,
         string? chroot = null,
         TimeSpan? storeDeadline = null,
-        int markerVersions = LaneMarker.MaxVersion
-    ) => await StartAsync(fixture.Server, chroot ?? await fixture.NewRootAsync(), storeDeadline, markerVersions);
+        int sequenceZnodeVersions = SequenceZnode.MaxVersion
+    ) => await StartAsync(fixture.Server, chroot ?? await fixture.NewRootAsync(), storeDeadline, sequenceZnodeVersions);
 
-    /// <summary>The same on a server that the test has for itself.</summary>
+    /// <summary>Starts an instance on a server that the test does not share, and waits until it is connected.</summary>
     internal static async Task<TestInstance> StartAsync(
         TestServer server,
         string chroot,
         TimeSpan? storeDeadline = null,
-        int markerVersions = LaneMarker.MaxVersion
+        int sequenceZnodeVersions = SequenceZnode.MaxVersion,
+        ILoggerFactory? logs = null
     )
     {
-        var instance = new TestInstance(server, chroot, storeDeadline, markerVersions);
+        var instance = new TestInstance(server, chroot, storeDeadline, sequenceZnodeVersions, logs);
         await Eventually.CompletesAsync("the instance is connected", instance.Sessions.ConnectedAsync(CancellationToken.None));
         return instance;
     }
 
-    /// <summary>The instance begins to shut down.</summary>
+    /// <summary>Returns one of the instance's components.</summary>
+    internal T Get<T>() => _instance.Get<T>();
+
+    /// <summary>Starts a graceful shutdown.</summary>
     internal void Drain() => _instance.Drain();
 
-    internal Task<CommitResult> CommitAsync(AtomicWrite unit, CancellationToken cancellation = default) =>
-        Lanes.CommitAsync(unit, Lanes.NewDeadline(), cancellation);
+    internal Task<CommitResult> CommitAsync(AtomicWrite write, CancellationToken cancellationToken = default) =>
+        Pipelines.CommitAsync(write, Pipelines.NewDeadline(), cancellationToken);
 
-    /// <summary>Ends the instance's session from outside; it opens another one by itself.</summary>
+    /// <summary>Expires the instance's session on the server. The instance then opens a new one.</summary>
     internal Task KillSessionAsync() => _server.KillSessionAsync(Sessions.Current);
 
-    /// <summary>Ends the instance's session, whatever state it is in just now.</summary>
+    /// <summary>Like <see cref="KillSessionAsync"/>, but does nothing if the instance has no established session.</summary>
     internal async Task EndSessionAsync()
     {
         try
@@ -139,11 +151,11 @@ internal sealed class TestInstance : IAsyncDisposable
         }
         catch (InvalidOperationException)
         {
-            // It had not begun yet, or was over already.
+            // The session was not established yet, or had already expired.
         }
     }
 
-    /// <summary>Waits until <see cref="Direct"/> has noticed that the server was started again: what it asks before that gets no answer.</summary>
+    /// <summary>Waits until <see cref="Direct"/> has reconnected after a server restart. Earlier requests would fail.</summary>
     internal Task DirectIsBackAsync() => Eventually.TrueAsync("the observer is connected again", async () =>
         {
             try
@@ -157,7 +169,7 @@ internal sealed class TestInstance : IAsyncDisposable
             }
         });
 
-    /// <summary>The data of a node as text; null if there is no such node.</summary>
+    /// <summary>Reads a znode's data as UTF-8; null if the znode does not exist.</summary>
     internal async Task<string?> TextAsync(string path) =>
         await Direct.GetDataAsync(path) is { } node ? System.Text.Encoding.UTF8.GetString(node.Data.Span) : null;
 
@@ -170,10 +182,10 @@ internal sealed class TestInstance : IAsyncDisposable
         Proxy.Dispose();
     }
 
-    /// <summary>Gives the locks a logger that can be read, and everybody else none.</summary>
-    private sealed class OneLog(RecordingLogger<Locks> locks) : ILoggerFactory
+    /// <summary>Records the log of forced releases, and discards all other logs.</summary>
+    private sealed class ForceReleaseLogs(RecordingLogger<ForceRelease> locks) : ILoggerFactory
     {
-        public ILogger CreateLogger(string categoryName) => categoryName == typeof(Locks).FullName ? locks : NullLogger.Instance;
+        public ILogger CreateLogger(string categoryName) => categoryName == typeof(ForceRelease).FullName ? locks : NullLogger.Instance;
 
         public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 

@@ -1,62 +1,66 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Queues;
+
 namespace LockService.Recipes.Tests;
 
-/// <summary>Calls without a key, as most tests make them.</summary>
+/// <summary>Overloads without an idempotency key, which most tests use.</summary>
 internal static class UnkeyedCalls
 {
     internal static Task<LockGrant?> RenewAsync(
-        this Locks locks,
+        this LockRecipe locks,
         string name,
         string leaseId,
         TimeSpan? ttl,
-        CancellationToken cancellation
-    ) => locks.RenewAsync(name, leaseId, ttl, null, cancellation);
+        CancellationToken cancellationToken
+    ) => locks.RenewAsync(name, leaseId, ttl, null, cancellationToken);
 
-    internal static Task<bool> ReleaseAsync(this Locks locks, string name, string leaseId) => locks.ReleaseAsync(name, leaseId, null);
+    internal static Task<bool> ReleaseAsync(this LockRecipe locks, string name, string leaseId) => locks.ReleaseAsync(name, leaseId, null);
 
     internal static Task<CounterState?> SetAsync(
-        this Counters counters,
+        this CounterRecipe counters,
         string name,
         long value,
         StateCondition condition,
-        CancellationToken cancellation
-    ) => counters.SetAsync(name, value, condition, null, cancellation);
+        CancellationToken cancellationToken
+    ) => counters.SetAsync(name, value, condition, null, cancellationToken);
 
     internal static Task<RemoveResult> RemoveAsync(
-        this Counters counters,
+        this CounterRecipe counters,
         string name,
         StateCondition condition,
-        CancellationToken cancellation
-    ) => counters.RemoveAsync(name, condition, null, cancellation);
+        CancellationToken cancellationToken
+    ) => counters.RemoveAsync(name, condition, null, cancellationToken);
 
     internal static Task<IReadOnlyList<string>> EnqueueAsync(
-        this Queues queues,
+        this QueueRecipe queues,
         string name,
         IReadOnlyList<ReadOnlyMemory<byte>> bodies,
-        CancellationToken cancellation
-    ) => queues.EnqueueAsync(name, bodies, null, cancellation);
+        CancellationToken cancellationToken
+    ) => queues.EnqueueAsync(name, bodies, null, cancellationToken);
 
-    /// <summary>Messages that have nothing but a body.</summary>
+    /// <summary>Enqueues messages that have only a body.</summary>
     internal static Task<IReadOnlyList<string>> EnqueueAsync(
-        this Queues queues,
+        this QueueRecipe queues,
         string name,
         IReadOnlyList<ReadOnlyMemory<byte>> bodies,
         KeyedRequest? key,
-        CancellationToken cancellation
-    ) => queues.EnqueueAsync(name, [.. bodies.Select(body => new NewMessage(body))], key, cancellation);
+        CancellationToken cancellationToken
+    ) => queues.EnqueueAsync(name, [.. bodies.Select(body => new NewMessage(body))], key, cancellationToken);
 
     internal static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(
-        this Queues queues,
+        this QueueRecipe queues,
         string name,
         int max,
         TimeSpan wait,
         TimeSpan lease,
-        CancellationToken cancellation
-    ) => queues.DequeueAsync(name, max, wait, lease, null, cancellation);
+        CancellationToken cancellationToken
+    ) => queues.DequeueAsync(name, max, wait, lease, null, cancellationToken);
 
     internal static Task<IReadOnlyList<string>> AckAsync(
-        this Queues queues,
+        this QueueRecipe queues,
         string name,
         IReadOnlyList<string> leaseIds,
-        CancellationToken cancellation
-    ) => queues.AckAsync(name, leaseIds, null, cancellation);
+        CancellationToken cancellationToken
+    ) => queues.AckAsync(name, leaseIds, null, cancellationToken);
 }

@@ -1,13 +1,20 @@
 using System.Diagnostics;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Tests.Queues;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
 
 /// <summary>
-/// No task of the recipes may fail without anybody who looks at it. The runtime tells that of all tasks of the process, whenever it collects them, also
-/// of calls that other tests gave up long ago: so each of these plays has a process of its own.
+/// No task in the recipes may fail unobserved. The runtime reports such failures for the whole process, including calls that other tests
+/// have abandoned, so each scenario runs in its own process.
 /// </summary>
 public sealed class UnobservedFailureTests
 {
@@ -16,16 +23,16 @@ public sealed class UnobservedFailureTests
 
     private static readonly Dictionary<string, Func<ZooKeeperFixture, Task>> s_plays = new()
     {
-        ["N1: the answers to pipelined requests are lost"] = LoseAnswersAsync,
+        ["the replies to pipelined requests are lost"] = LoseAnswersAsync,
         ["what was enqueued here and elsewhere is taken together"] = DequeueTogetherAsync,
-        ["callers leave while ZooKeeper is away"] = LeaveAsync,
+        ["callers cancel during an outage"] = LeaveAsync,
     };
 
     public static TheoryData<string> Plays => [.. s_plays.Keys];
 
     [Theory]
     [MemberData(nameof(Plays))]
-    public async Task No_failure_stays_unobserved_when(string play)
+    public async Task Scenario_leaves_no_unobserved_task_exception(string play)
     {
         using Process process = Process.Start(
             new ProcessStartInfo("dotnet", [GetType().Assembly.Location, play]) { RedirectStandardError = true }
@@ -46,7 +53,7 @@ public sealed class UnobservedFailureTests
         }
     }
 
-    /// <summary>That process. It prints each task that has failed and is collected before anybody has looked at it.</summary>
+    /// <summary>The entry point of the child process. It runs one scenario and prints every unobserved task exception.</summary>
     private static async Task Main(string[] arguments)
     {
         TaskScheduler.UnobservedTaskException += (task, e) => Console.Error.WriteLine($"{task}: {e.Exception}");
@@ -54,7 +61,7 @@ public sealed class UnobservedFailureTests
         await zooKeeper.InitializeAsync();
         await s_plays[arguments[0]](zooKeeper);
         await zooKeeper.DisposeAsync();
-        // Off the stack on which the play has ended: that holds its instances, and the tasks that they remember.
+        // Leave the scenario's stack, which keeps its instances and their tasks alive.
         await Task.Yield();
         GC.Collect();
         GC.WaitForPendingFinalizers();
@@ -65,11 +72,11 @@ public sealed class UnobservedFailureTests
         await using Instances instances = await Instances.OnAsync(zooKeeper);
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination instance = instances.Start(proxy.ConnectString);
-        // Its registration is over: the next request of a kind is the recipe's.
+        // Wait for the registration, so that the injected faults hit the recipe's requests.
         await Eventually.TrueAsync("the instance is registered", async () =>
             await instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null
         );
-        Locks other = instances.Start().Locks;
+        LockRecipe other = instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
         Task sync = proxy.DropNextReply(RequestKind.Sync);
@@ -123,21 +130,22 @@ public sealed class UnobservedFailureTests
         var left = new CancellationToken(canceled: true);
         await FailsAsync(instance.Locks.GetLeaseAsync(held.LeaseId, left));
         var version = new StoredVersion(1, ConfigBodies.NewName(), 0, "text/plain", default, "me", null, null);
-        await FailsAsync(new ConfigBodies(instance.Services).ReadAsync(version, left));
+        await FailsAsync(new ConfigBodies(instance.Store, instance.Options).ReadAsync(version, left));
         var request = new LeaseRequest(
-            instance.Held,
+            instance.Get<InstanceLifetime>(),
+            instance.Get<TimeProvider>(),
             LeaseKind.Lock,
-            [instance.Held.Of(LeaseKind.Lock)["report"]],
+            [instance.Get<LeaseStore>().Of(LeaseKind.Lock)["report"]],
             [LockMode.Exclusive],
             s_wait,
             null
         );
-        Assert.Null(await instance.Held.Deadlocks.FindAsync(request, [], default));
+        Assert.Null(await instance.Get<DeadlockDetector>().FindAsync(request, [], default));
 
-        // The deadline of this call is later than all theirs.
+        // This call's deadline is later than those of all the cancelled calls, so they have ended when it fails.
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, default));
 
-        // In a process that stood still, the deadline may come before the cancellation is seen.
+        // If the process was paused, the deadline may pass before the cancellation is noticed.
         static async Task FailsAsync(Task call) =>
             Assert.True(await Record.ExceptionAsync(() => call) is OperationCanceledException or StoreUnavailableException);
     }

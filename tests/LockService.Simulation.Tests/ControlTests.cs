@@ -6,30 +6,34 @@ using Xunit.Abstractions;
 namespace LockService.Simulation.Tests;
 
 /// <summary>
-/// The controls: what the simulation finds in services that lack a guard. One mutant is always tried. <c>LOCKSERVICE_SIMULATION_CONTROLS</c> asks for
-/// others, with 1 for all of them, or with the names of some.
+/// Checks that the simulation detects mutants, which are builds of the service with one safeguard removed. One mutant always runs. Set
+/// <c>LOCKSERVICE_SIMULATION_CONTROLS</c> to 1 for all of them, or to a comma-separated list of names.
 /// </summary>
 public sealed class ControlTests(ITestOutputHelper output)
 {
-    /// <summary>How many requests clients may make until a mutant is found.</summary>
+    /// <summary>The number of operations within which a mutant must be detected.</summary>
     private const string Operations = "200000";
 
     private const string Usual = "granted-beside-readers";
 
     [Fact]
-    public async Task The_simulation_finds_every_guard_that_is_missing()
-    {
-        Assert.NotEmpty(Wanted());
+    public void Every_mutant_still_matches_the_sources() =>
         Assert.All(Own.Select(one => one.Mutant), mutant =>
             Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value))
         );
 
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Simulation_detects_every_selected_mutant()
+    {
+        Assert.NotEmpty(Wanted());
+
         var missed = new List<string>();
-        using var build = new MutantBuild("src/LockService.Recipes");
+        using var build = new MutantBuild(Simulator.Present.Assembly);
         foreach ((Mutant mutant, string? play) in Wanted())
         {
-            string recipes = await build.BuildAsync(mutant);
-            if (!await IsFoundAsync(mutant, play, recipes))
+            var simulator = new Simulator(await build.BuildAsync(mutant));
+            if (!await IsFoundAsync(mutant, play, simulator))
             {
                 missed.Add(mutant.Name);
             }
@@ -38,44 +42,19 @@ public sealed class ControlTests(ITestOutputHelper output)
         Assert.Empty(missed);
     }
 
-    /// <summary>Plays with a copy of the simulation that has the mutant instead of the product's recipes.</summary>
-    private async Task<bool> IsFoundAsync(Mutant mutant, string? play, string recipes)
+    private async Task<bool> IsFoundAsync(Mutant mutant, string? play, Simulator simulator)
     {
-        DirectoryInfo copy = Directory.CreateTempSubdirectory("lockservice-simulation-");
-        try
-        {
-            foreach (string file in Directory.EnumerateFiles(Simulator.Present.Folder))
-            {
-                File.Copy(file, Path.Combine(copy.FullName, Path.GetFileName(file)));
-            }
-
-            File.Copy(recipes, Path.Combine(copy.FullName, Path.GetFileName(recipes)), overwrite: true);
-            string[] arguments =
-            [
-                "--operations",
-                Operations,
-                "--first",
-                "1",
-                "--until",
-                "violation",
-                .. play is null ? (string[])[] : ["--play", play],
-            ];
-            (int exitCode, string printed) = await new Simulator(copy.FullName).RunAsync(arguments);
-            string[] found = [.. printed.Split('\n').Where(line => line.StartsWith("seed ", StringComparison.Ordinal))];
-            output.WriteLine($"{mutant.Name}: {(found.Length == 0 ? "nothing" : found[0])}");
-            await File.AppendAllTextAsync(
-                Repository.File("artifacts/test-results/simulation-controls.txt"),
-                $"{mutant.Name}\n{string.Join('\n', found.Take(3))}\n{printed.Split('\n')[^3]}\n"
-            );
-            return exitCode != 0 && found.Length > 0;
-        }
-        finally
-        {
-            copy.Delete(recursive: true);
-        }
+        string[] arguments = ["--operations", Operations, "--first", "1", "--until", "violation"];
+        (int exitCode, string printed) = await simulator.RunAsync(play is null ? arguments : [.. arguments, "--play", play]);
+        string[] found = [.. printed.Split('\n').Where(line => line.StartsWith("seed ", StringComparison.Ordinal))];
+        output.WriteLine($"{mutant.Name}: {(found.Length == 0 ? "nothing" : found[0])}");
+        string report = Repository.File("artifacts/test-results/simulation-controls.txt");
+        Directory.CreateDirectory(Path.GetDirectoryName(report)!);
+        await File.AppendAllTextAsync(report, $"{mutant.Name}\n{string.Join('\n', found.Take(3))}\n{printed.Split('\n')[^3]}\n");
+        return exitCode != 0 && found.Length > 0;
     }
 
-    /// <summary>The mutants that only the simulation has, and what clients are to do; null for anything.</summary>
+    /// <summary>The mutants that only the simulation uses, each with the workload that exposes it, or null for any workload.</summary>
     private static IEnumerable<(Mutant Mutant, string? Play)> Own => [.. RareMutants.All, .. DocumentMutants.All];
 
     private static IEnumerable<(Mutant Mutant, string? Play)> Wanted()

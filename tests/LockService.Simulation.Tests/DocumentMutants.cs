@@ -2,7 +2,9 @@ using LockService.FaultTests.Controls;
 
 namespace LockService.Simulation.Tests;
 
-/// <summary>Guards of configuration, rate limits, computed values and transactions, each with what clients must do to miss it.</summary>
+/// <summary>
+/// Mutants of configuration, rate limits, <c>once</c> values, schedules and transactions, each with the workload that exposes it.
+/// </summary>
 internal static class DocumentMutants
 {
     internal static IReadOnlyList<(Mutant Mutant, string Play)> All { get; } =
@@ -11,14 +13,14 @@ internal static class DocumentMutants
             new()
             {
                 Name = "read-at-several-moments",
-                Guard = "What belongs together is read by one request.",
+                Guard = "A transaction reads all its znodes in one request.",
                 Checker = "transfers",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Store/Commit/MultiDocumentTransaction.cs",
-                        "(client, token) => services.Reads.GetDataAsync(client, paths, latest: true, token)",
-                        "async (client, token) => { var read = new List<NodeData?>(); foreach (string path in paths) { read.AddRange(await services.Reads.GetDataAsync(client, [path], latest: true, token).ConfigureAwait(false)); } return read.ToArray(); }"
+                        "src/LockService.Recipes/Engine/Transactions/TransactionRunner.cs",
+                        "(client, token) => reads.GetDataAsync(client, paths, latest: true, token)",
+                        "async (client, token) => { var read = new List<NodeData?>(); foreach (string path in paths) { read.AddRange(await reads.GetDataAsync(client, [path], latest: true, token)); } return read.ToArray(); }"
                     ),
                 ],
             },
@@ -28,13 +30,13 @@ internal static class DocumentMutants
             new()
             {
                 Name = "transaction-without-record",
-                Guard = "A transaction under a key leaves its record with its effect, so that a repetition has none.",
+                Guard = "A transaction writes its idempotency record atomically with its effect, so that a retry has no effect.",
                 Checker = "counters",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Transactions/Transactions.cs",
-                        "            unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(\n                new StoredTransaction(succeeded, [.. results.Select(one => one.Settled())]), StoredTransactionJson.Default.StoredTransaction)),\n",
+                        "src/LockService.Recipes/Transactions/TransactionRecipe.cs",
+                        "            write => record?.AddTo(write, JsonSerializer.SerializeToUtf8Bytes(\n                new StoredTransaction(succeeded, [.. results.Select(one => one.Settled())]), StoredTransactionJson.Default.StoredTransaction)),\n",
                         "            _ => { },\n"
                     ),
                 ],
@@ -45,9 +47,9 @@ internal static class DocumentMutants
             new()
             {
                 Name = "published-whoever-computes",
-                Guard = "A value is published in the transaction that ends its loader's lease.",
+                Guard = "A value is published only in the transaction that ends its loader's lease.",
                 Checker = "once",
-                Edits = [new("src/LockService.Recipes/Once/Once.cs", "() => loader.TryRelease() && document", "() => document")],
+                Edits = [new("src/LockService.Recipes/Once/OnceRecipe.cs", "() => loader.TryRelease() && document", "() => document")],
             },
             "once"
         ),
@@ -55,12 +57,12 @@ internal static class DocumentMutants
             new()
             {
                 Name = "computed-beside-a-value",
-                Guard = "Whoever gets the turn to compute looks once more whether a value has come meanwhile.",
+                Guard = "A client that gets the loader's lease checks again whether a value was published in the meantime.",
                 Checker = "once",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Once/Once.cs",
+                        "src/LockService.Recipes/Once/OnceRecipe.cs",
                         "        if (value is null)\n",
                         "        if (result is AcquireResult.Granted)\n"
                     ),
@@ -72,9 +74,9 @@ internal static class DocumentMutants
             new()
             {
                 Name = "poll-answered-from-the-past",
-                Guard = "A long poll is answered by what was written after the state that it began with.",
+                Guard = "A long poll returns only a state that is newer than the state it started from.",
                 Checker = "configuration",
-                Edits = [new("src/LockService.Recipes/Engine/DocumentDirectory.cs", " && node.Stat.ModifiedZxid > after", "")],
+                Edits = [new("src/LockService.Recipes/Engine/Documents/DocumentDirectory.cs", " && node.Stat.ModifiedZxid > after", "")],
             },
             "configuration"
         ),
@@ -82,11 +84,15 @@ internal static class DocumentMutants
             new()
             {
                 Name = "stream-goes-back",
-                Guard = "A stream tells nothing that was before the state with which it began.",
+                Guard = "An event stream never reports a state older than its initial state.",
                 Checker = "configuration",
                 Edits =
                 [
-                    new("src/LockService.Recipes/Configuration/Configuration.cs", " && one.Tag > told.GetValueOrDefault(one.Key)", ""),
+                    new(
+                        "src/LockService.Recipes/Configuration/ConfigurationRecipe.cs",
+                        " && one.Tag > told.GetValueOrDefault(one.Key)",
+                        ""
+                    ),
                 ],
             },
             "configuration"
@@ -95,15 +101,14 @@ internal static class DocumentMutants
             new()
             {
                 Name = "refused-from-memory",
-                Guard =
-                    "What this instance knows of its last write is enough to change something, but not to refuse a change: another instance may have written since.",
+                Guard = "A change is never rejected from cached state alone, because another instance may have written since.",
                 Checker = "configuration",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Store/Commit/MultiDocumentTransaction.cs",
-                        "if (isKnown)",
-                        "if (isKnown && _parts.Length == 0)"
+                        "src/LockService.Recipes/Engine/Transactions/TransactionRunner.cs",
+                        "participant => participant.MayBeStale",
+                        "participant => false"
                     ),
                 ],
             },
@@ -113,12 +118,12 @@ internal static class DocumentMutants
             new()
             {
                 Name = "enqueued-for-a-time-that-had-its-message",
-                Guard = "A schedule's message is enqueued on condition that the schedule is still the one that was due.",
+                Guard = "A schedule's message is enqueued only if the schedule has not changed since it was found due.",
                 Checker = "schedules",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Schedules/Schedules.cs",
+                        "src/LockService.Recipes/Schedules/ScheduleRecipe.cs",
                         "new(present.Zxid == seen.Zxid, after",
                         "new(present.Content is not null, after"
                     ),
@@ -130,9 +135,9 @@ internal static class DocumentMutants
             new()
             {
                 Name = "given-back-under-others",
-                Guard = "Who leaves in front of others gives nothing back: they know already when it is their turn.",
+                Guard = "A cancelled reservation is not refunded if later reservations exist, because their times are already fixed.",
                 Checker = "rate-limits",
-                Edits = [new("src/LockService.Recipes/RateLimits/TokenBucket.cs", "DueAt > due + RoundingMs ? null : ", "")],
+                Edits = [new("src/LockService.Recipes/RateLimits/TokenBucket.cs", "LastDueAt > due + RoundingMs ? null : ", "")],
             },
             "rateLimits"
         ),
@@ -140,13 +145,13 @@ internal static class DocumentMutants
             new()
             {
                 Name = "full-beside-those-who-wait",
-                Guard = "A removal does not forget what others wait for, or they would get it beside a full limit.",
+                Guard = "Removing a limit keeps the reservations of waiting clients, who would otherwise be served on top of a full limit.",
                 Checker = "rate-limits",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/RateLimits/RateLimits.cs",
-                        "present.IsWaitedFor ? present.GivenBack(long.MaxValue) : null",
+                        "src/LockService.Recipes/RateLimits/RateLimit.cs",
+                        "Meters.Any(meter => Advance(meter, time).HasReservations) ? Refund(long.MaxValue, time) : null",
                         "null"
                     ),
                 ],
@@ -157,9 +162,9 @@ internal static class DocumentMutants
             new()
             {
                 Name = "window-that-forgets-too-soon",
-                Guard = "What was taken counts for a whole window, wherever that begins.",
+                Guard = "A grant counts against the limit for a full window.",
                 Checker = "rate-limits",
-                Edits = [new("src/LockService.Recipes/RateLimits/RateLimitFigures.cs", "at + WindowMs", "at + (WindowMs / 2)")],
+                Edits = [new("src/LockService.Recipes/RateLimits/RateLimitPolicy.cs", "takenAt + WindowMs", "takenAt + (WindowMs / 2)")],
             },
             "rateLimits"
         ),

@@ -3,8 +3,8 @@ using LockService.FaultTests.Controls;
 namespace LockService.Simulation.Tests;
 
 /// <summary>
-/// Guards that matter only if two things happen within a millisecond or two, in one order, which a fault suite in real time cannot count on meeting. Each with
-/// what clients must do to miss it; null if most of them do it anyway.
+/// Mutants that misbehave only if two events occur in a specific order within a millisecond or two, which the real-time fault suite rarely
+/// produces. Each names the workload that exposes it, or null for any workload.
 /// </summary>
 internal static class RareMutants
 {
@@ -14,12 +14,12 @@ internal static class RareMutants
             new()
             {
                 Name = "expired-whatever-its-version",
-                Guard = "A lease is ended on the version that was seen unchanged: a renewal between the last look and the end wins.",
+                Guard = "Expiry is conditional on the lease's version, so that a renewal that commits first wins.",
                 Checker = "leases",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Leases/LeaseExpiry.cs",
+                        "src/LockService.Recipes/Leases/Expiry/LeaseExpiry.cs",
                         "LockEventType.Expired, node.Stat.Version)",
                         "LockEventType.Expired)"
                     ),
@@ -32,14 +32,14 @@ internal static class RareMutants
             {
                 Name = "refused-beside-its-twin",
                 Guard =
-                    "Before a request under a key is refused, its record is looked for: the reason may be that its twin has succeeded at another instance.",
+                    "Before a request is rejected, its idempotency record is looked up, because a concurrent attempt may have succeeded.",
                 Checker = "leases",
                 Edits =
                 [
                     new(
                         "src/LockService.Recipes/Store/Idempotency/IdempotentRequests.cs",
-                        "                    outcome = await FindInSyncAsync(record, deadline).ConfigureAwait(false);\n                    if (outcome is null && !record.Collided)",
-                        "                    outcome = record.Collided ? await FindInSyncAsync(record, deadline).ConfigureAwait(false) : null;\n                    if (outcome is null && !record.Collided)"
+                        "                    outcome = await FindInSyncAsync(record, deadline);\n                    if (outcome is null && !record.Collided)",
+                        "                    outcome = record.Collided ? await FindInSyncAsync(record, deadline) : null;\n                    if (outcome is null && !record.Collided)"
                     ),
                 ],
             },
@@ -49,14 +49,14 @@ internal static class RareMutants
             new()
             {
                 Name = "read-of-an-older-tree",
-                Guard = "A read waits until its server has caught up with the leader.",
+                Guard = "A read is preceded by a sync, so that a lagging server cannot return stale data.",
                 Checker = "counters",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Store/SharedReads.cs",
-                        "Task sync = Round.Exists(request => request.Latest)",
-                        "Task sync = Round.Exists(request => false)"
+                        "src/LockService.Recipes/Store/Reads/BatchedReads.cs",
+                        "Task sync = CurrentBatch.Exists(request => request.Latest)",
+                        "Task sync = CurrentBatch.Exists(request => false)"
                     ),
                 ],
             },
@@ -66,7 +66,7 @@ internal static class RareMutants
             new()
             {
                 Name = "small-requests-overtake-large-ones",
-                Guard = "Whoever wants few permits waits behind one who wants more than there are.",
+                Guard = "A request for few permits waits behind an earlier request for more than are available.",
                 Checker = "permit log",
                 Edits = Mutants.OvertakenIf("waiter.Lease.Permits > 0"),
             },
@@ -76,14 +76,13 @@ internal static class RareMutants
             new()
             {
                 Name = "looked-at-in-an-earlier-life",
-                Guard =
-                    "What a change of several queues only looked at must be the same queue still, and not one that has come to the same version.",
+                Guard = "A multi-lock write verifies that a lock which it only read was not deleted and re-created (ABA).",
                 Checker = "log",
                 Edits =
                 [
                     new(
-                        "src/LockService.Recipes/Engine/DocumentParticipant.cs",
-                        "kind.Dependents?.AddTo(unit, Resource, _written, _written);",
+                        "src/LockService.Recipes/Engine/Documents/DocumentParticipant.cs",
+                        "kind.Dependents?.AddTo(write, Resource, _written, _written);",
                         ""
                     ),
                 ],

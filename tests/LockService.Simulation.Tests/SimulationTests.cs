@@ -5,12 +5,11 @@ namespace LockService.Simulation.Tests;
 public sealed class SimulationTests
 {
     [Fact]
-    public async Task No_promise_is_broken_whatever_goes_wrong()
-    {
-        (int exitCode, string printed) = await Simulator.Present.RunAsync("--operations", "20000", "--first", "1");
+    public Task Short_simulation_finds_no_violation() => SimulateAsync(operations: 3_000, firstSeed: 1);
 
-        Assert.True(exitCode == 0, printed);
-    }
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Simulation_of_200000_operations_finds_no_violation() => SimulateAsync(operations: 200_000, firstSeed: 1);
 
     [Fact]
     public async Task The_same_seed_gives_the_same_history_in_another_process()
@@ -32,5 +31,13 @@ public sealed class SimulationTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    /// <summary>Runs the simulation. On failure, its output names the seed of every history with a violation.</summary>
+    private static async Task SimulateAsync(int operations, int firstSeed)
+    {
+        (int exitCode, string printed) = await Simulator.Present.RunAsync("--operations", $"{operations}", "--first", $"{firstSeed}");
+
+        Assert.True(exitCode == 0, printed);
     }
 }

@@ -1,26 +1,21 @@
 using System.Diagnostics;
-using LockService.Testing;
 
 namespace LockService.Simulation.Tests;
 
-/// <summary>The simulation's program.</summary>
-/// <param name="folder">Where it is.</param>
-internal sealed class Simulator(string folder)
+/// <summary>Runs the simulation executable as a child process.</summary>
+/// <param name="assembly">The path of its main assembly.</param>
+internal sealed class Simulator(string assembly)
 {
-    internal const string Assembly = "LockService.Simulation.dll";
+    /// <summary>The program that the build copies next to these tests.</summary>
+    internal static Simulator Present { get; } = new(Path.Combine(AppContext.BaseDirectory, "LockService.Simulation.dll"));
 
-    /// <summary>The one that was built from this repository.</summary>
-    internal static Simulator Present { get; } = new(Repository.File("artifacts/bin/LockService.Simulation/release"));
+    internal string Assembly => assembly;
 
-    internal string Folder => folder;
-
-    /// <summary>Runs it to its end.</summary>
-    /// <returns>The exit code, and all that it printed.</returns>
+    /// <summary>Runs the simulation and waits for it to exit.</summary>
+    /// <returns>The exit code and the standard output.</returns>
     internal async Task<(int ExitCode, string Printed)> RunAsync(params string[] arguments)
     {
-        using Process process = Process.Start(
-            new ProcessStartInfo("dotnet", [Path.Combine(folder, Assembly), .. arguments]) { RedirectStandardOutput = true }
-        )!;
+        using Process process = Process.Start(new ProcessStartInfo("dotnet", [assembly, .. arguments]) { RedirectStandardOutput = true })!;
         string printed = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         return (process.ExitCode, printed);

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using LockService.Node;
+using LockService.EmbeddedStore;
 using LockService.Recipes;
 using LockService.Recipes.Store;
 using LockService.Simulation.Clients;
@@ -11,10 +11,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Simulation;
 
-/// <summary>Some instances of the service, a ZooKeeper, and what is between them, all under one seed.</summary>
+/// <summary>
+/// The simulated system of one history: several instances, a ZooKeeper server, and the network. The seed determines its configuration.
+/// </summary>
 internal sealed class Cluster
 {
-    /// <summary>Meters are registered with the process. Those of instances that were killed would stay for ever, with all that they measure.</summary>
+    /// <summary>
+    /// Meters are process-wide, so the meters of killed instances would keep those instances alive. <see cref="Forget"/> disposes of them.
+    /// </summary>
     private static readonly List<Meter> s_meters = [];
 
     private static readonly MeterListener s_listener = Listen();
@@ -22,12 +26,12 @@ internal sealed class Cluster
     private readonly List<SimulatedSession> _sessions = [];
     private readonly Journal? _journal;
 
-    /// <param name="random">Decides everything.</param>
-    /// <param name="text">Where to tell what happens; null for nowhere.</param>
+    /// <param name="random">The seeded source of all randomness.</param>
+    /// <param name="text">Receives the journal, or null for none.</param>
     internal Cluster(Random random, TextWriter? text)
     {
         Random = random;
-        Chance.Repeatable = random;
+        RandomSource.Seeded = random;
         Agenda = new Agenda(random)
         {
             Idle = SendWaiting,
@@ -55,19 +59,23 @@ internal sealed class Cluster
             StoreDeadline = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(100, 1_000) : 2_500),
             MaxWaiters = random.Next(8) == 0 ? random.Next(1, 10) : 10_000,
             IdempotencyRetention = Retention,
-            IdempotencySweepInterval = forgetsSoon ? TimeSpan.FromSeconds(20) : TimeSpan.FromHours(1),
-            MarkerVersions = random.Next(4) == 0 ? random.Next(2, 50) : 1 << 30,
+            SequenceZnodeVersions = random.Next(4) == 0 ? random.Next(2, 50) : 1 << 30,
         };
         Server = new SimulatedServer(
             Agenda,
             random,
-            new NodeOptions { MaxSessionTimeout = TimeSpan.FromHours(1), SweepInterval = TimeSpan.FromSeconds(random.Next(1, 30)) },
+            new EmbeddedStoreOptions
+            {
+                MaxSessionTimeout = TimeSpan.FromHours(1),
+                SweepInterval = TimeSpan.FromSeconds(random.Next(1, 30)),
+            },
             LagOfFollower()
         )
         {
             DiskTime = () => SlowDisk + Milliseconds(0.1, 2),
         };
-        // Some requests take five round trips, and may have to begin anew.
+        // A quarter of the histories have a remote ZooKeeper. Keep the latency well below the deadline, because some requests take five
+        // round trips and may be retried.
         Distance = random.Next(4) == 0 ? Options.StoreDeadline / random.Next(60, 1_000) : TimeSpan.Zero;
         Instances = new ServiceInstance[random.Next(2, 5)];
         for (int i = 0; i < Instances.Length; i++)
@@ -82,7 +90,7 @@ internal sealed class Cluster
 
     internal Agenda Agenda { get; }
 
-    /// <summary>Where the clients are.</summary>
+    /// <summary>The machine on which the clients run. Its clock is exact.</summary>
     internal Machine Outside { get; }
 
     internal SimulatedServer Server { get; }
@@ -93,34 +101,36 @@ internal sealed class Cluster
 
     internal CoordinationOptions Options { get; }
 
-    /// <summary>By how much instances' clocks may be too fast or too slow. Clients know it, and count on so much less.</summary>
+    /// <summary>The maximum rate error of the instances' clocks, as a fraction. Clients shorten their leases by this fraction.</summary>
     internal double Drift { get; }
 
-    /// <summary>How long a request under a key may be repeated.</summary>
+    /// <summary>How long idempotency records are kept.</summary>
     internal TimeSpan Retention { get; }
 
-    /// <summary>What everything on the way to ZooKeeper and back takes longer, since it is in another region. Mostly it is not.</summary>
+    /// <summary>The constant extra one-way latency to ZooKeeper, as if it were in another region. Usually zero.</summary>
     internal TimeSpan Distance { get; }
 
-    /// <summary>What every write to the disk takes longer now.</summary>
+    /// <summary>The extra latency of disk writes that a fault currently adds.</summary>
     internal TimeSpan SlowDisk { get; set; }
 
-    /// <summary>What everything on the way to ZooKeeper and back takes longer now.</summary>
+    /// <summary>The extra one-way latency to ZooKeeper that a fault currently adds.</summary>
     internal TimeSpan SlowNetwork { get; set; }
 
-    /// <summary>By how much more than usual the follower is behind now.</summary>
+    /// <summary>The extra lag of the follower that a fault currently adds.</summary>
     internal TimeSpan SlowFollower { get; set; }
 
-    /// <summary>Is told of each moment at which something could go wrong: a session has sent bytes, or else some are about to reach it.</summary>
+    /// <summary>
+    /// Called at each fault injection point: with true after a session has sent data, and with false just before it receives data.
+    /// </summary>
     internal Action<SimulatedSession, bool> Moment { get; set; } = static (_, _) => { };
 
-    /// <summary>Tells the journal, if there is one.</summary>
+    /// <summary>Writes a line to the journal, if there is one.</summary>
     internal void Tell(string who, string what) => _journal?.Write(who, what);
 
     /// <summary>Every instance that was ever started.</summary>
     internal List<ServiceInstance> Started { get; } = [];
 
-    /// <summary>Starts an instance in the place of one that is gone.</summary>
+    /// <summary>Starts an instance in slot <paramref name="place"/>, unless the instance there is still running.</summary>
     internal void Start(int place)
     {
         if (Instances[place] is { IsEnding: false, Machine.IsAlive: true })
@@ -140,7 +150,7 @@ internal sealed class Cluster
         Started.Add(Instances[place]);
     }
 
-    /// <summary>Ends what would outlive the history.</summary>
+    /// <summary>Disposes of the process-wide state that would outlive the history.</summary>
     internal static void Forget()
     {
         s_meters.ForEach(meter => meter.Dispose());
@@ -186,7 +196,7 @@ internal sealed class Cluster
         return session;
     }
 
-    /// <summary>In half of the histories there is a follower, which is always a moment behind.</summary>
+    /// <summary>Gives half of the histories a lagging follower. Returns null for the others.</summary>
     private Func<TimeSpan>? LagOfFollower() => Random.Next(2) == 0 ? null : () => SlowFollower + Milliseconds(0.1, 5);
 
     private void SendWaiting()

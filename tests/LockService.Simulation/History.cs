@@ -1,16 +1,19 @@
-using LockService.Node.Storage;
-using LockService.Node.Tree;
-using LockService.Recipes;
+using LockService.EmbeddedStore.Storage;
+using LockService.EmbeddedStore.Tree;
+using LockService.Recipes.Barriers;
 using LockService.Simulation.Faults;
 using LockService.Simulation.Plays;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation;
 
-/// <summary>One history: a new cluster, some clients, some faults, then none, and the questions whether all is well and whether anybody was told what was not so.</summary>
+/// <summary>
+/// One simulated run, determined by its seed. It starts a cluster, runs workloads while injecting faults, lets the faults end, and then
+/// checks the clients' histories and that no znodes were leaked.
+/// </summary>
 internal sealed class History
 {
-    /// <summary>The longest lease that a client has, extended or renewed in the last moment.</summary>
+    /// <summary>An upper bound on how long any lease can last after the workloads have stopped.</summary>
     private static readonly TimeSpan s_longestLease = TimeSpan.FromSeconds(6);
 
     private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
@@ -20,9 +23,9 @@ internal sealed class History
     private readonly IPlay[] _plays;
     private readonly List<string> _left = [];
 
-    /// <param name="seed">Decides everything.</param>
-    /// <param name="only">What clients do; null for anything.</param>
-    /// <param name="text">Where to tell what happens; null for nowhere.</param>
+    /// <param name="seed">The seed that determines the whole run.</param>
+    /// <param name="only">The only workload to run, or null for a random choice.</param>
+    /// <param name="text">Receives the journal, or null for none.</param>
     internal History(int seed, PlayKind? only, TextWriter? text = null)
     {
         _cluster = new Cluster(new Random(seed), text);
@@ -38,13 +41,13 @@ internal sealed class History
 
     internal long Steps => _cluster.Agenda.Steps;
 
-    /// <summary>Runs it.</summary>
-    /// <returns>What the checkers found.</returns>
+    /// <summary>Runs the history to completion.</summary>
+    /// <returns>The checkers' reports.</returns>
     internal async Task<IReadOnlyList<CheckReport>> RunAsync()
     {
         try
         {
-            await _cluster.Agenda.RunAsync(PlayAsync).ConfigureAwait(false);
+            await _cluster.Agenda.RunAsync(PlayAsync);
             return
             [
                 .. _plays.SelectMany(play => play.Check(_faults.Times)),
@@ -90,52 +93,52 @@ internal sealed class History
 
     private async Task PlayAsync()
     {
-        await Task.WhenAll(_plays.Select(play => play.RunAsync())).ConfigureAwait(false);
+        await Task.WhenAll(_plays.Select(play => play.RunAsync()));
         _faults.End();
         TimeSpan broken = _faults.Times.Settled - Time;
-        await Task.Delay(broken > TimeSpan.Zero ? broken : TimeSpan.Zero, _cluster.Outside.Clock).ConfigureAwait(false);
-        await Task.WhenAll(_plays.Select(play => play.ConcludeAsync())).ConfigureAwait(false);
-        await SettleAsync().ConfigureAwait(false);
+        await Task.Delay(broken > TimeSpan.Zero ? broken : TimeSpan.Zero, _cluster.Outside.Clock);
+        await Task.WhenAll(_plays.Select(play => play.ConcludeAsync()));
+        await SettleAsync();
         await Task.WhenAll(
-                _cluster.Started.Where(one => one is { IsEnding: false, Machine.IsAlive: true }).Select(one => one.ShutDownAsync())
-            )
-            .ConfigureAwait(false);
+            _cluster.Started.Where(one => one is { IsEnding: false, Machine.IsAlive: true }).Select(one => one.ShutDownAsync())
+        );
 
-        // The sessions of instances that were killed, perhaps while ZooKeeper was away, have to run out.
+        // Wait for the sessions of killed instances to expire. A ZooKeeper restart may have reset their timers.
         TimeSpan limit = Time + _cluster.Options.SessionTimeout + TimeSpan.FromSeconds(2);
         _left.AddRange(
-            (await WaitUntilGoneAsync(Ephemeral, limit).ConfigureAwait(false)).Select(path => $"All instances have ended, and left {path}")
+            (await WaitUntilGoneAsync(Ephemeral, limit)).Select(path => $"Ephemeral znode left after all instances stopped: {path}")
         );
     }
 
     /// <summary>
-    /// Waits until nothing is left of what the clients did. A lease that only a dead instance timed is found by the sweep, and then has its time once
-    /// more.
+    /// Waits until all holders, waiters and barrier participants are gone, and reports any that remain. A lease that only a crashed
+    /// instance tracked must first be found by the sweep, which restarts its TTL.
     /// </summary>
     private async Task SettleAsync()
     {
         TimeSpan limit =
             Time + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + (2 * s_longestLease) + TimeSpan.FromSeconds(10);
         _left.AddRange(
-            (await WaitUntilGoneAsync(() => [.. Contenders(), .. Attendants()], limit).ConfigureAwait(false)).Select(path =>
-                $"It is still there: {path}"
-            )
+            (await WaitUntilGoneAsync(() => [.. Contenders(), .. BarrierParticipants()], limit)).Select(path => $"Leaked znode: {path}")
         );
     }
 
-    /// <returns>What is still there at the limit.</returns>
+    /// <returns>The paths that remain at the deadline.</returns>
     private async Task<string[]> WaitUntilGoneAsync(Func<string[]> find, TimeSpan limit)
     {
         string[] left;
         while ((left = find()).Length > 0 && Time < limit)
         {
-            await Task.Delay(s_look, _cluster.Outside.Clock).ConfigureAwait(false);
+            await Task.Delay(s_look, _cluster.Outside.Clock);
         }
 
         return left;
     }
 
-    /// <summary>Holders, waiters, lock delays and members. A semaphore that somebody has set stays.</summary>
+    /// <summary>
+    /// The znodes of holders, waiters, lock delays and group members. The placeholder of a configured semaphore is permanent and is
+    /// excluded.
+    /// </summary>
     private string[] Contenders()
     {
         DataTree tree = Read();
@@ -144,52 +147,25 @@ internal sealed class History
             .. from folder in (string[])["locks", "elections", "semaphores", "groups", "once"]
             let parent = tree.Find($"{_cluster.Options.Root}/{folder}")
             where parent is not null
-            from directory in ChildrenOf(parent)
-            from contender in ChildrenOf(directory)
+            from directory in parent.Children
+            from contender in directory.Children
             where !contender.Path.Contains("/kept-", StringComparison.Ordinal)
             select contender.Path,
         ];
     }
 
-    /// <summary>Those who are written down at barriers.</summary>
-    private IEnumerable<string> Attendants() =>
+    /// <summary>The barriers that still have participants.</summary>
+    private IEnumerable<string> BarrierParticipants() =>
         Read().Find($"{_cluster.Options.Root}/barriers") is { } parent
-            ? ChildrenOf(parent).Where(barrier => BarrierDocument.Parse(barrier.Data) is { IsEmpty: false }).Select(barrier => barrier.Path)
+            ? parent.Children.Where(barrier => BarrierDocument.Parse(barrier.Data) is { IsEmpty: false }).Select(barrier => barrier.Path)
             : [];
 
-    private string[] Ephemeral()
-    {
-        DataTree tree = Read();
-        var left = new List<string>();
-        var open = new Stack<TreeNode>([tree.Root]);
-        while (open.TryPop(out TreeNode? node))
-        {
-            if (node.Kind == NodeKind.Ephemeral)
-            {
-                left.Add(node.Path);
-            }
-
-            foreach (TreeNode child in ChildrenOf(node))
-            {
-                open.Push(child);
-            }
-        }
-
-        return [.. left];
-    }
+    private string[] Ephemeral() => [.. Read().All.Where(node => node.Kind == NodeKind.Ephemeral).Select(node => node.Path)];
 
     private DataTree Read()
     {
         var tree = new DataTree();
         _cluster.Server.Disk.Load(tree, out _, out IReadOnlyList<StoredSession> _);
         return tree;
-    }
-
-    private static IEnumerable<TreeNode> ChildrenOf(TreeNode node)
-    {
-        for (TreeNode? child = node.FirstChild; child is not null; child = child.Next)
-        {
-            yield return child;
-        }
     }
 }

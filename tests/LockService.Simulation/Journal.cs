@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using LockService.Node.Requests;
+using LockService.EmbeddedStore.Requests;
 using LockService.Simulation.Machines;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
@@ -8,19 +8,21 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Simulation;
 
-/// <summary>Everything that happens in one history, for people who want to understand it. The same seed writes the same text.</summary>
+/// <summary>
+/// A human-readable trace of one history: ZooKeeper traffic, faults, log messages and client results. The same seed produces the same text.
+/// </summary>
 internal sealed class Journal(Agenda agenda, TextWriter text)
 {
     internal void Write(string who, string what) =>
         text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{new TimeSpan(agenda.Now).TotalMilliseconds, 12:F3} {who}: {what}"));
 
-    /// <summary>A frame that has reached the server; null at the end of the connection.</summary>
+    /// <summary>Records a frame that reached the server. Null means that the connection closed.</summary>
     internal void Asked(string who, byte[]? frame) => Write(who, $"-> {(frame is null ? "(closed)" : Request(frame))}");
 
-    /// <summary>A frame that reaches a session; null at the end of the connection.</summary>
+    /// <summary>Records a frame that reached a session. Null means that the connection closed.</summary>
     internal void Answered(string who, byte[]? frame) => Write(who, $"<- {(frame is null ? "(closed)" : Answer(frame))}");
 
-    /// <summary>Writes what an instance logs.</summary>
+    /// <summary>Returns loggers that write to the journal.</summary>
     internal ILoggerFactory LogsOf(string who) => new Logs(this, who);
 
     private static string Request(byte[] frame)
@@ -52,7 +54,7 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
                 }
                 else
                 {
-                    ChangeRequest change = ChangeRequest.Read(part, ref reader);
+                    WriteRequest change = WriteRequest.Read(part, ref reader);
                     parts.Add($"{part} {Text(change)}");
                 }
             }
@@ -60,13 +62,13 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
             return string.Join(", ", parts);
         }
 
-        return ChangeRequest.IsKnown(op) ? Text(ChangeRequest.Read(op, ref reader))
+        return WriteRequest.IsAllowedInMulti(op) ? Text(WriteRequest.Read(op, ref reader))
             : op is OpCode.Ping or OpCode.CloseSession or OpCode.SetWatches or OpCode.SetWatches2 ? ""
             : reader.ReadString();
     }
 
-    /// <summary>With the data, if that is JSON: it tells who holds and who waits.</summary>
-    private static string Text(in ChangeRequest change) =>
+    /// <summary>Formats a write. JSON data is included, because it shows the holders and waiters.</summary>
+    private static string Text(in WriteRequest change) =>
         $"{change.Path} {change.Version}{(change.Data is [(byte)'{', ..] data ? $" {Encoding.UTF8.GetString(data)}" : "")}";
 
     private static string Answer(byte[] frame)
@@ -93,10 +95,10 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
         );
     }
 
-    /// <summary>Of a transaction that was refused: its first part with an error.</summary>
+    /// <summary>Describes the failed operation of a rejected transaction. Empty for any other reply.</summary>
     private static string Failure(JuteReader reader)
     {
-        // Only refused transactions begin like that: int type -1, bool done 0, int err.
+        // Only the reply to a rejected transaction begins with: int type -1, bool done 0, int err.
         if (reader.Remaining < 9 || reader.ReadInt() != -1 || reader.ReadBool())
         {
             return "";
@@ -104,12 +106,12 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
 
         for (int part = 0; reader.Remaining >= 8; part++)
         {
-            // Each part: int err, int err; then the header of the next one.
+            // The MultiHeader's err, then the result's err, then the next header's type and done.
             reader.ReadInt();
             int error = reader.ReadInt();
             if (error is not 0 and not (int)ErrorCode.RuntimeInconsistency)
             {
-                return $", refused at part {part}: {(ErrorCode)error}";
+                return $", rejected at part {part}: {(ErrorCode)error}";
             }
 
             if (reader.Remaining >= 5)

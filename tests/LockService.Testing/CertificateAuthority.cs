@@ -8,7 +8,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LockService.Testing;
 
-/// <summary>A certificate authority of one test run, trusted by nobody who is not told to.</summary>
+/// <summary>A throwaway certificate authority (CA) that issues server and client certificates for TLS tests.</summary>
 public sealed class CertificateAuthority : IDisposable
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -18,8 +18,8 @@ public sealed class CertificateAuthority : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _own;
 
-    /// <summary>Makes one with a key of its own.</summary>
-    /// <param name="above">The authority that vouches for it; null for itself.</param>
+    /// <summary>Creates a CA with a new key.</summary>
+    /// <param name="above">The parent CA that signs this one, or null for a self-signed root.</param>
     public CertificateAuthority(CertificateAuthority? above = null)
     {
         var request = new CertificateRequest($"CN=Authority {Guid.NewGuid():N}", _key, HashAlgorithmName.SHA256);
@@ -32,27 +32,29 @@ public sealed class CertificateAuthority : IDisposable
         Certificate = X509CertificateLoader.LoadCertificate(_own.RawData);
     }
 
-    /// <summary>What those who trust it need: without the key.</summary>
+    /// <summary>The CA's certificate without its private key, for use in trust stores.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>A certificate for a server on this machine.</summary>
+    /// <summary>Issues a server certificate for <c>localhost</c> and 127.0.0.1.</summary>
     public X509Certificate2 IssueServer() => Issue("server", s_day, ServerAuthentication, NamesOf("localhost"));
 
-    /// <summary>The same with another name.</summary>
+    /// <summary>Issues a server certificate for <c>elsewhere.example</c>, to test host name verification.</summary>
     public X509Certificate2 IssueServerElsewhere() => Issue("server", s_day, ServerAuthentication, NamesOf("elsewhere.example"));
 
-    /// <summary>The same, expired an hour ago.</summary>
+    /// <summary>Issues a server certificate for <c>localhost</c> that expired an hour ago.</summary>
     public X509Certificate2 IssueExpiredServer() => Issue("server", TimeSpan.FromHours(-1), ServerAuthentication, NamesOf("localhost"));
 
-    /// <summary>A certificate for a client; its subject is <c>CN=name</c>.</summary>
+    /// <summary>Issues a client certificate with the subject <c>CN=name</c>, valid for one day.</summary>
     public X509Certificate2 IssueClient(string name) => IssueClient(name, s_day);
 
-    /// <summary>The same, which expires after some time.</summary>
+    /// <summary>Issues a client certificate that expires after <paramref name="lifetime"/>.</summary>
     public X509Certificate2 IssueClient(string name, TimeSpan lifetime) => Issue(name, lifetime, ClientAuthentication);
 
-    /// <summary>The same with alternative names, whatever these read like.</summary>
-    /// <param name="name">For the subject.</param>
-    /// <param name="alternatives">Each with its number in RFC 5280, 4.2.1.6: 1 for a mail address, 2 for a host name, 6 for a URI.</param>
+    /// <summary>Issues a client certificate with subject alternative names, which are not validated.</summary>
+    /// <param name="name">The subject's common name.</param>
+    /// <param name="alternatives">
+    /// The alternative names with their tags from RFC 5280, 4.2.1.6: 1 for an email address, 2 for a DNS name, 6 for a URI.
+    /// </param>
     public X509Certificate2 IssueClient(string name, params (int Kind, string Text)[] alternatives)
     {
         ArgumentNullException.ThrowIfNull(alternatives);
@@ -68,7 +70,7 @@ public sealed class CertificateAuthority : IDisposable
         return Issue(name, s_day, ClientAuthentication, new X509Extension("2.5.29.17", names.Encode(), critical: false));
     }
 
-    /// <summary>Trusts this authority and no other.</summary>
+    /// <summary>Returns a chain policy that trusts only this CA.</summary>
     public X509ChainPolicy Trust()
     {
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
@@ -76,8 +78,8 @@ public sealed class CertificateAuthority : IDisposable
         return trust;
     }
 
-    /// <summary>Opens a connection, and tells the thumbprint of the certificate that it is shown.</summary>
-    /// <exception cref="AuthenticationException">The certificate does not lead to this authority.</exception>
+    /// <summary>Connects to a TLS server and returns the thumbprint of the certificate that it presents.</summary>
+    /// <exception cref="AuthenticationException">The certificate does not chain to this CA.</exception>
     public async Task<string> FindShownAsync(Uri server)
     {
         ArgumentNullException.ThrowIfNull(server);
@@ -90,7 +92,7 @@ public sealed class CertificateAuthority : IDisposable
         return secured.RemoteCertificate!.GetCertHashString();
     }
 
-    /// <summary>Writes a certificate and its private key into files, over what they held.</summary>
+    /// <summary>Writes a certificate and its private key to PEM files, overwriting them.</summary>
     public static void WritePem(X509Certificate2 certificate, string certificateFile, string keyFile)
     {
         ArgumentNullException.ThrowIfNull(certificate);

@@ -1,21 +1,21 @@
 namespace LockService.Testing;
 
-/// <summary>Waits for a condition instead of for a time, so that a test is as fast as the machine and fails only when something is wrong.</summary>
+/// <summary>Waits for conditions instead of sleeping, so that tests are fast on an idle machine and still pass on a slow one.</summary>
 public static class Eventually
 {
-    /// <summary>Far more than anything here needs, so that a loaded machine does not fail a test.</summary>
+    /// <summary>Deliberately generous, so that a loaded machine does not fail a test.</summary>
     public static readonly TimeSpan DefaultDeadline = TimeSpan.FromSeconds(30);
 
-    /// <summary>Source of the time that is waited for. Default: the system's. Who plays tests in virtual time sets it.</summary>
+    /// <summary>The time source for polling and deadlines. Tests that run in virtual time replace the default system clock.</summary>
     public static TimeProvider Clock { get; set; } = TimeProvider.System;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Looks at the condition every few milliseconds until it holds.</summary>
-    /// <param name="reason">What is waited for, as a clause: "the waiter's node is gone".</param>
+    /// <summary>Polls the condition every 10 ms until it is true.</summary>
+    /// <param name="reason">The expected state, for the failure message, such as "the waiter's znode is gone".</param>
     /// <param name="condition">The condition.</param>
     /// <param name="deadline">Default: 30 s.</param>
-    /// <exception cref="TimeoutException">It did not hold in time; the message is the reason.</exception>
+    /// <exception cref="TimeoutException">The condition was still false at the deadline. The message includes the reason.</exception>
     public static Task TrueAsync(string reason, Func<bool> condition, TimeSpan? deadline = null)
     {
         ArgumentNullException.ThrowIfNull(condition);
@@ -39,8 +39,8 @@ public static class Eventually
         }
     }
 
-    /// <summary>Awaits a task that should complete soon; a hang becomes a failure that says what was waited for.</summary>
-    /// <exception cref="TimeoutException">It did not complete in time.</exception>
+    /// <summary>Awaits a task with a deadline, which turns a hang into a failure that names the expected event.</summary>
+    /// <exception cref="TimeoutException">The task did not complete before the deadline.</exception>
     public static async Task<T> CompletesAsync<T>(string reason, Task<T> task, TimeSpan? deadline = null)
     {
         ArgumentNullException.ThrowIfNull(task);

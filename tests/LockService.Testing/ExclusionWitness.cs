@@ -2,17 +2,19 @@ using Xunit;
 
 namespace LockService.Testing;
 
-/// <summary>Stands for the resource that a lock protects: fails a test when two are inside at once, or a fencing token does not rise.</summary>
+/// <summary>
+/// Represents the resource that a lock protects. It fails the test if two holders overlap or a fencing token does not increase.
+/// </summary>
 public sealed class ExclusionWitness
 {
     private readonly Lock _gate = new();
     private bool _inside;
     private long _lastToken;
 
-    /// <summary>How often somebody was inside.</summary>
+    /// <summary>The number of times a holder has entered.</summary>
     public int Entered { get; private set; }
 
-    /// <summary>Call between the grant and the release.</summary>
+    /// <summary>Records that a holder has entered the critical section. Call it after the grant.</summary>
     public void Enter(long fencingToken)
     {
         lock (_gate)
@@ -24,18 +26,18 @@ public sealed class ExclusionWitness
         }
     }
 
-    /// <summary>The same for a holder that took the lock past the service: it has no token.</summary>
+    /// <summary>Like <see cref="Enter"/>, for a holder that locked directly on ZooKeeper and therefore has no fencing token.</summary>
     public void EnterWithoutToken()
     {
         lock (_gate)
         {
-            Assert.False(_inside, $"somebody holds the lock together with token {_lastToken}");
+            Assert.False(_inside, $"a holder without a token overlaps with token {_lastToken}");
             _inside = true;
             Entered++;
         }
     }
 
-    /// <summary>Call before the release is sent.</summary>
+    /// <summary>Records that the holder has left the critical section. Call it before sending the release.</summary>
     public void Leave()
     {
         lock (_gate)

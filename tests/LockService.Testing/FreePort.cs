@@ -5,27 +5,31 @@ using System.Net.Sockets;
 namespace LockService.Testing;
 
 /// <summary>
-/// Ports for servers that are stopped and started again on the same port. They come from below the range the kernel hands to outgoing
-/// connections, or one of those could take the port in between.
+/// TCP ports for servers that are stopped and restarted on the same port. The ports lie below the operating system's ephemeral range, so
+/// an outgoing connection cannot take one while its server is down.
 /// </summary>
 public static class FreePort
 {
+    private const int First = 20_000;
+    private const int Count = 12_000;
+
     /// <summary>
-    /// A server listens only seconds after its port was drawn, and not while it is stopped. So each port has a name that one process of the machine can
-    /// have, until it ends: that of an abstract socket.
+    /// A server may start listening seconds after its port was chosen, so a free port can already belong to another test process. Each
+    /// TCP port is therefore reserved by binding a UDP port derived from it. The operating system releases that when the process exits.
     /// </summary>
     private static readonly ConcurrentBag<Socket> s_reservations = [];
 
-    /// <summary>A port on which nobody listens, and that no other test gets.</summary>
+    /// <summary>Returns a port that has no listener and that no other test on this machine is given.</summary>
     public static int Next()
     {
         while (true)
         {
-            int port = Random.Shared.Next(20_000, 32_000);
-            var reservation = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            int port = First + Random.Shared.Next(Count);
+            var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
             try
             {
-                reservation.Bind(new UnixDomainSocketEndPoint($"\0lockservice-test-port-{port}"));
+                // Not the same number: some servers use their port for both TCP and UDP.
+                reservation.Bind(new IPEndPoint(IPAddress.Loopback, port - Count));
                 using var probe = new TcpListener(IPAddress.Loopback, port);
                 probe.Start();
                 s_reservations.Add(reservation);
@@ -33,7 +37,7 @@ public static class FreePort
             }
             catch (SocketException)
             {
-                // Taken: the next draw finds another.
+                // The port is taken. Try another.
                 reservation.Dispose();
             }
         }

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace LockService.Testing;
 
 /// <summary>
-/// A server that swallows packets: a port whose queue of connections is full and never emptied, so that the kernel drops every further
-/// SYN and connecting neither succeeds nor fails.
+/// A black-holed TCP port. Its listen backlog is full and never drained, so the kernel drops every further SYN and a connect hangs. Linux
+/// only.
 /// </summary>
 public sealed class FullBacklog : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed class FullBacklog : IDisposable
     private readonly List<Socket> _fillers = [];
     private readonly int _own;
 
-    /// <summary>Listens and fills its own queue.</summary>
+    /// <summary>Starts listening and fills the backlog.</summary>
     public FullBacklog()
     {
         _listener.Start(1);
@@ -28,7 +28,7 @@ public sealed class FullBacklog : IDisposable
             }
             catch (SocketException)
             {
-                // Under way, and it will stay so.
+                // A non-blocking connect throws while it is still in progress, which is expected here.
             }
         }
 
@@ -38,7 +38,7 @@ public sealed class FullBacklog : IDisposable
     /// <summary>The port.</summary>
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Number of connections that others are trying to make.</summary>
+    /// <summary>The number of pending connects to this port, excluding this object's own.</summary>
     public int Waiting => Connecting() - _own;
 
     /// <inheritdoc/>
@@ -48,7 +48,7 @@ public sealed class FullBacklog : IDisposable
         _listener.Dispose();
     }
 
-    /// <summary>Counts the sockets that have sent a SYN to the port and got no answer, in the kernel's tables.</summary>
+    /// <summary>Counts the sockets that are in state SYN_SENT to this port, according to <c>/proc/net</c>.</summary>
     private int Connecting()
     {
         const string synSent = "02";

@@ -5,8 +5,8 @@ using LockService.ZooKeeper;
 namespace LockService.Testing;
 
 /// <summary>
-/// A session of kazoo, the Python client of Debian's package <c>python3-kazoo</c>, in a process of its own: it evaluates one expression per line,
-/// with the client as <c>zk</c>, and answers with its value as JSON.
+/// Runs kazoo, the Python ZooKeeper client (Debian package <c>python3-kazoo</c>), in a child process. The process evaluates one Python
+/// expression per line, with the client bound to <c>zk</c>, and prints the result as JSON.
 /// </summary>
 public sealed class Kazoo : IAsyncDisposable
 {
@@ -38,10 +38,10 @@ public sealed class Kazoo : IAsyncDisposable
             }
         )!;
 
-    /// <summary>Ends the process like a crash would: the session lives on until it times out.</summary>
+    /// <summary>Kills the process. Its ZooKeeper session remains until it times out.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>Closes the session in good order.</summary>
+    /// <summary>Closes the session gracefully and waits for the process to exit.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_ended)
@@ -63,8 +63,8 @@ public sealed class Kazoo : IAsyncDisposable
         _process.Dispose();
     }
 
-    /// <summary>Evaluates an expression of Python.</summary>
-    /// <exception cref="InvalidOperationException">It failed; Python has told why on standard error.</exception>
+    /// <summary>Evaluates a Python expression.</summary>
+    /// <exception cref="InvalidOperationException">The evaluation failed. Python's error is on standard error.</exception>
     public async Task<JsonElement> EvaluateAsync(string expression)
     {
         await _process.StandardInput.WriteLineAsync(expression);

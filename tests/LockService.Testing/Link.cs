@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace LockService.Testing;
 
 /// <summary>
-/// A network between two processes that fails on demand and knows nothing of what it carries. <see cref="ZooKeeperProxy"/> is the one that knows
-/// frames. Everything here can be called at any time; what heals, heals connections that exist too.
+/// A TCP proxy that injects network faults without parsing the traffic. Faults can be set and cleared at any time, from any thread, and
+/// apply to existing connections too. To target individual ZooKeeper requests, use <see cref="ZooKeeperProxy"/>.
 /// </summary>
 public sealed class Link : IDisposable
 {
@@ -20,11 +20,11 @@ public sealed class Link : IDisposable
     private TaskCompletionSource _toServerOpen = Opened();
     private TaskCompletionSource _toClientOpen = Opened();
 
-    /// <summary>Starts to listen on a port of its own.</summary>
-    /// <param name="targetPort">The port of the process behind it; nobody need listen there yet.</param>
+    /// <summary>Starts listening on a free port.</summary>
+    /// <param name="targetPort">The port to forward to. It need not be open yet.</param>
     /// <param name="patience">
-    /// How long a connection waits for somebody to listen there before it is reset. Default: not at all. To those who take a reset for worse than
-    /// a refusal it had better be slow, unless it is closed in time (<see cref="Close"/>).
+    /// How long a connection keeps trying to reach the target before it is reset. Default: no retries. A reset makes a request's outcome
+    /// unknown to the client, so use this, or <see cref="Close"/>, to cover a restart of the target.
     /// </param>
     public Link(int targetPort, TimeSpan patience = default)
     {
@@ -34,10 +34,12 @@ public sealed class Link : IDisposable
         Open();
     }
 
-    /// <summary>Where clients connect to.</summary>
+    /// <summary>The port that clients connect to.</summary>
     public int Port { get; }
 
-    /// <summary>The first bytes that each open connection has brought its client: of ZooKeeper's, the session's id and password.</summary>
+    /// <summary>
+    /// The first bytes that each open connection delivered to its client. For ZooKeeper they contain the session id and password.
+    /// </summary>
     public IReadOnlyList<byte[]> Greetings
     {
         get
@@ -49,13 +51,13 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>From now on new connections go to another port; those that exist stay where they are.</summary>
+    /// <summary>Forwards new connections to another port. Existing connections are not affected.</summary>
     public void Retarget(int port) => _targetPort = port;
 
-    /// <summary>Ends all connections, in good order or with a reset.</summary>
+    /// <summary>Closes all connections, gracefully or with a TCP reset.</summary>
     public void Cut(bool reset = true) => Array.ForEach(Connections(), connection => connection.End(reset));
 
-    /// <summary>Becomes a black hole: connections stay, and are still accepted, but nothing arrives.</summary>
+    /// <summary>Turns the proxy into a black hole: connections stay open and new ones are accepted, but no data is delivered.</summary>
     public void Stall(ProxyDirections directions = ProxyDirections.Both)
     {
         lock (_gate)
@@ -72,7 +74,7 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>Delivers what was held back, and everything that follows.</summary>
+    /// <summary>Ends a <see cref="Stall"/> and delivers the data that was held back.</summary>
     public void Resume()
     {
         lock (_gate)
@@ -82,7 +84,7 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>From now on everything takes so long in these directions; zero ends it.</summary>
+    /// <summary>Adds one-way latency in the given directions. Zero removes it.</summary>
     public void Delay(TimeSpan oneWay, ProxyDirections directions = ProxyDirections.Both)
     {
         if (directions.HasFlag(ProxyDirections.ToServer))
@@ -96,16 +98,16 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>Delivers everything one byte at a time, or no longer.</summary>
+    /// <summary>Turns delivery of one byte at a time on or off.</summary>
     public void SliceBytes(bool slices = true) => _slices = slices;
 
-    /// <summary>Resets every new connection at once, like a server that has too many.</summary>
+    /// <summary>Resets every new connection immediately, like a server that has reached its connection limit.</summary>
     public void Refuse() => _refuses = true;
 
-    /// <summary>Ends <see cref="Refuse"/>.</summary>
+    /// <summary>Accepts connections again after <see cref="Refuse"/>.</summary>
     public void Admit() => _refuses = false;
 
-    /// <summary>Connections are refused, as where nobody listens; those that exist stay.</summary>
+    /// <summary>Stops listening, so that new connects fail. Existing connections are not affected.</summary>
     public void Close()
     {
         lock (_gate)
@@ -115,7 +117,7 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>Ends <see cref="Close"/>.</summary>
+    /// <summary>Starts listening again after <see cref="Close"/>.</summary>
     public void Open()
     {
         lock (_gate)
@@ -129,7 +131,7 @@ public sealed class Link : IDisposable
         }
     }
 
-    /// <summary>Ends every fault; connections that were cut stay so, and so does a closed link.</summary>
+    /// <summary>Clears all faults. It does not reopen the link after <see cref="Close"/>.</summary>
     public void Heal()
     {
         Resume();
@@ -138,7 +140,7 @@ public sealed class Link : IDisposable
         Admit();
     }
 
-    /// <summary>Cuts everything and stops listening.</summary>
+    /// <summary>Closes all connections and stops listening.</summary>
     public void Dispose()
     {
         Close();
@@ -150,11 +152,11 @@ public sealed class Link : IDisposable
 
     internal bool Slices => _slices;
 
-    /// <summary>How long bytes of that direction take.</summary>
+    /// <summary>The latency added in the given direction.</summary>
     internal TimeSpan Latency(ProxyDirections direction) =>
         TimeSpan.FromTicks(Interlocked.Read(ref direction == ProxyDirections.ToServer ? ref _toServerDelayTicks : ref _toClientDelayTicks));
 
-    /// <summary>Completes when bytes of that direction pass.</summary>
+    /// <summary>Completes when the given direction is not stalled.</summary>
     internal Task WhenOpen(ProxyDirections direction)
     {
         lock (_gate)
@@ -211,7 +213,7 @@ public sealed class Link : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
-            // The link was closed; a listener that has stopped says so with the last of these.
+            // The listener was stopped. Depending on timing, accept then throws any of these exceptions.
         }
     }
 }

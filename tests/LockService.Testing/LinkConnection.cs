@@ -9,7 +9,7 @@ internal sealed class LinkConnection(Link link, Socket client)
 {
     private const int GreetingLength = 64;
 
-    /// <summary>What is under way at most, in pieces as they were read; a sender that is faster than that waits.</summary>
+    /// <summary>The maximum number of chunks buffered per direction. Beyond it, the sender is subject to back-pressure.</summary>
     private const int MostPieces = 256;
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(20);
@@ -18,10 +18,10 @@ internal sealed class LinkConnection(Link link, Socket client)
     private byte[] _greeting = [];
     private volatile bool _ended;
 
-    /// <summary>The first bytes that were passed on to the client, as far as they came in one piece.</summary>
+    /// <summary>The start of the first chunk delivered to the client.</summary>
     internal byte[] Greeting => Volatile.Read(ref _greeting);
 
-    /// <summary>Carries bytes until both sides have closed, or <see cref="End"/>.</summary>
+    /// <summary>Forwards data until both sides have closed or <see cref="End"/> is called.</summary>
     internal async Task RunAsync(int targetPort)
     {
         try
@@ -36,12 +36,12 @@ internal sealed class LinkConnection(Link link, Socket client)
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Nobody listens there, one side has reset its connection, or this one was ended.
+            // The target is unreachable, one side reset its connection, or End was called.
             End(reset: true);
         }
     }
 
-    /// <summary>Ends both sides, at once with a reset or in good order.</summary>
+    /// <summary>Closes both sockets, gracefully or with a TCP reset.</summary>
     internal void End(bool reset)
     {
         _ended = true;
@@ -60,7 +60,7 @@ internal sealed class LinkConnection(Link link, Socket client)
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                // Closed already.
+                // The socket is already closed.
             }
 
             socket.Dispose();
@@ -82,7 +82,7 @@ internal sealed class LinkConnection(Link link, Socket client)
             }
             catch (SocketException) when (!_ended && TimeProvider.System.GetElapsedTime(begin) < link.Patience)
             {
-                // A socket whose connection failed is of no use any more.
+                // A socket cannot be reused after a failed connect.
                 _server.Dispose();
                 _server = NewSocket();
                 await Task.Delay(s_retryPause, TimeProvider.System);
@@ -104,7 +104,7 @@ internal sealed class LinkConnection(Link link, Socket client)
         }
         catch (SocketException)
         {
-            // A reset is passed on at once: what is under way is lost with it.
+            // Forward a reset immediately. As on a real network, buffered data is lost.
             End(reset: true);
         }
         finally
@@ -146,7 +146,7 @@ internal sealed class LinkConnection(Link link, Socket client)
             End(reset: true);
             await foreach (var _ in underWay.ReadAllAsync())
             {
-                // The sender must not wait for a place among what nobody will get.
+                // Drain the channel, so that the receive loop does not block on it forever.
             }
         }
     }

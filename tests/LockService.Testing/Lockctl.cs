@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace LockService.Testing;
 
-/// <summary>The command as a process of its own. <c>LOCKSERVICE_LOCKCTL</c> names another one than that which was built with the tests, such as the native file.</summary>
+/// <summary>
+/// Runs <c>lockctl</c> as a child process. <c>LOCKSERVICE_LOCKCTL</c> selects another executable than the one built with the tests, such as
+/// the native binary.
+/// </summary>
 public sealed class Lockctl : IAsyncDisposable
 {
     private readonly Process _process;
@@ -14,51 +17,38 @@ public sealed class Lockctl : IAsyncDisposable
         Errors = process.StandardError.ReadToEndAsync();
     }
 
-    /// <summary>Its file.</summary>
+    /// <summary>The path of the executable.</summary>
     public static string Path { get; } =
         Environment.GetEnvironmentVariable("LOCKSERVICE_LOCKCTL") is { Length: > 0 } path
             ? path
             : System.IO.Path.Combine(AppContext.BaseDirectory, "lockctl");
 
-    /// <summary>What it prints, when all that it started has ended.</summary>
+    /// <summary>The standard output. Completes when the process and all its children have exited.</summary>
     public Task<string> Output { get; }
 
-    /// <summary>The same of what it has to say besides.</summary>
+    /// <summary>The standard error. Completes at the same time as <see cref="Output"/>.</summary>
     public Task<string> Errors { get; }
 
-    /// <summary>The process.</summary>
+    /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
-    /// <summary>Whether it has ended.</summary>
+    /// <summary>Whether the process has exited.</summary>
     public bool HasEnded => _process.HasExited;
 
-    /// <summary>Starts it.</summary>
+    /// <summary>Starts <c>lockctl</c> against the given service.</summary>
     public static Lockctl Start(Uri service, params IEnumerable<string> arguments) => Start(service, [], arguments);
 
-    /// <summary>Starts it with variables of its own, such as <c>LD_PRELOAD=...</c></summary>
+    /// <summary>Starts <c>lockctl</c> with additional environment variables, given as <c>NAME=value</c>.</summary>
     public static Lockctl Start(Uri service, IEnumerable<string> environment, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(Path, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        ServiceProcess.HideTestVariables(start);
-        start.Environment["LOCKSERVICE_URL"] = service.ToString();
-        foreach (string variable in environment)
-        {
-            start.Environment[variable[..variable.IndexOf('=', StringComparison.Ordinal)]] = variable[
-                (variable.IndexOf('=', StringComparison.Ordinal) + 1)..
-            ];
-        }
-
+        ProcessStartInfo start = ChildProcess.StartInfo([$"LOCKSERVICE_URL={service}", .. environment, Path, .. arguments]);
+        start.RedirectStandardInput = true;
         Process process = Process.Start(start)!;
         process.StandardInput.Close();
         return new Lockctl(process);
     }
 
-    /// <summary>Runs it to its end.</summary>
+    /// <summary>Runs <c>lockctl</c> and returns its exit code and output.</summary>
     public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(Uri service, params IEnumerable<string> arguments)
     {
         await using Lockctl command = Start(service, arguments);
@@ -66,25 +56,18 @@ public sealed class Lockctl : IAsyncDisposable
         return (exitCode, (await command.Output).TrimEnd(), (await command.Errors).TrimEnd());
     }
 
-    /// <summary>Waits for its end.</summary>
-    /// <returns>Its exit code.</returns>
+    /// <summary>Waits for the process to exit.</summary>
+    /// <returns>The exit code.</returns>
     public async Task<int> EndAsync()
     {
         await Eventually.CompletesAsync("lockctl ends", _process.WaitForExitAsync(), TimeSpan.FromSeconds(120));
         return _process.ExitCode;
     }
 
-    /// <summary>Sends it a signal.</summary>
-    public Task SignalAsync(string signal) => SignalAsync(Id, signal);
+    /// <summary>Sends a signal, given by its name without <c>SIG</c>.</summary>
+    public Task SignalAsync(string signal) => ChildProcess.TrySignalAsync(Id, signal);
 
-    /// <summary>Sends a signal to any process.</summary>
-    public static async Task SignalAsync(int process, string signal)
-    {
-        using Process kill = Process.Start("sh", ["-c", "kill -$0 $1", signal, $"{process}"]);
-        await kill.WaitForExitAsync();
-    }
-
-    /// <summary>Kills it if it still runs.</summary>
+    /// <summary>Kills the process if it is still running.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_process.HasExited)

@@ -1,9 +1,6 @@
 namespace LockService.Testing;
 
-/// <summary>
-/// A monotonic clock that moves only when told to, and a wall clock that may jump beside it, as a server's does. Timers run by the
-/// system's clock: nothing here waits for them.
-/// </summary>
+/// <summary>A monotonic clock and an independent wall clock, both moved only by the test. Timers still run in real time.</summary>
 public sealed class ManualClock : TimeProvider
 {
     private long _ticks;
@@ -18,9 +15,9 @@ public sealed class ManualClock : TimeProvider
     /// <inheritdoc/>
     public override DateTimeOffset GetUtcNow() => _wall;
 
-    /// <summary>Lets monotonic time pass.</summary>
+    /// <summary>Advances the monotonic clock.</summary>
     public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
 
-    /// <summary>Sets the wall clock forward or back; no time passes.</summary>
+    /// <summary>Moves the wall clock forward or back, without changing the monotonic clock.</summary>
     public void SetWall(TimeSpan by) => _wall += by;
 }

@@ -6,8 +6,8 @@ using System.Net.Sockets;
 namespace LockService.Testing;
 
 /// <summary>
-/// One connection through a <see cref="ZooKeeperProxy"/>: two threads that pass frames on. Threads of their own, so that a test that
-/// starves the thread pool starves only what it means to.
+/// One connection through a <see cref="ZooKeeperProxy"/>. It forwards frames on two dedicated threads, so that it keeps working in tests
+/// that starve the thread pool.
 /// </summary>
 internal sealed class ProxyConnection : IDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class ProxyConnection : IDisposable
 
     public void Dispose() => Cut(reset: false);
 
-    /// <summary>Ends both sides, at once with a reset or in good order.</summary>
+    /// <summary>Closes both sockets, gracefully or with a TCP reset.</summary>
     internal void Cut(bool reset)
     {
         foreach (Socket socket in (Socket[])[_client, _server])
@@ -51,7 +51,7 @@ internal sealed class ProxyConnection : IDisposable
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                // Closed already.
+                // The socket is already closed.
             }
 
             socket.Dispose();
@@ -85,7 +85,7 @@ internal sealed class ProxyConnection : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Nobody is there, or the connection was cut before it was whole.
+            // The server is unreachable, or the connection was cut during the connect.
             Cut(reset: true);
             return;
         }
@@ -98,7 +98,7 @@ internal sealed class ProxyConnection : IDisposable
         Pump(_client, _server, ProxyDirections.ToServer, PassRequest);
     }
 
-    /// <summary>Passes frames on until one side closes; then closes that direction only, since the other may have something left.</summary>
+    /// <summary>Forwards frames until the sender closes, and then half-closes, because the other direction may still have data.</summary>
     private void Pump(Socket from, Socket to, ProxyDirections direction, Action<byte[], bool> pass)
     {
         try
@@ -222,7 +222,7 @@ internal sealed class ProxyConnection : IDisposable
         return frame;
     }
 
-    /// <returns>The frame with its length, or null at the end of the stream.</returns>
+    /// <returns>The frame including its length prefix, or null at the end of the stream.</returns>
     private static byte[]? ReadFrame(Stream stream)
     {
         byte[] length = new byte[sizeof(int)];

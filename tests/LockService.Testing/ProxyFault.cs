@@ -1,25 +1,25 @@
 namespace LockService.Testing;
 
-/// <summary>What a fault does to the request it was set for, or to the reply.</summary>
+/// <summary>What a fault does to the matching request or its reply.</summary>
 internal enum ProxyFaultKind
 {
-    /// <summary>The request reaches nobody, and the connection is cut.</summary>
+    /// <summary>The connection is closed before the request is forwarded.</summary>
     CutBeforeForwarding,
 
-    /// <summary>The request reaches the server; its reply is swallowed, and the connection is cut.</summary>
+    /// <summary>The request is forwarded, and the connection is closed instead of delivering the reply.</summary>
     DropReply,
 
-    /// <summary>The request reaches the server; its reply is swallowed, and everything else goes on.</summary>
+    /// <summary>The request is forwarded and its reply is discarded. The connection stays open.</summary>
     SwallowReply,
 
     /// <summary>The connection is reset after half of the reply's bytes.</summary>
     ResetInMidReply,
 
-    /// <summary>The reply is changed on its way.</summary>
+    /// <summary>The reply is modified.</summary>
     RewriteReply,
 }
 
-/// <summary>A fault that waits for its request; it strikes once.</summary>
+/// <summary>A fault that is triggered once, by the first matching request.</summary>
 internal sealed class ProxyFault(ProxyFaultKind kind, Func<ProxiedRequest, bool> strikes, Func<byte[], byte[]>? rewrite = null)
 {
     private readonly TaskCompletionSource _struck = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -3,55 +3,59 @@ using System.Collections.Concurrent;
 namespace LockService.Testing;
 
 /// <summary>
-/// What clients of one queue did and were told, and whether a queue that delivers at least once, in order, and never again after an
-/// acknowledgement can have been like that. Bodies are unique. All times are of one monotonic clock.
+/// Records the operations on one queue and checks that messages are delivered at least once, in order, to one consumer at a time, and never
+/// after their acknowledgement. Message bodies must be unique, and all times are on one monotonic clock.
 /// </summary>
 /// <remarks>
-/// Calls whose outcome is unknown are reported as such: an enqueue may then be there once, a dequeue may have leased anything, an
-/// acknowledgement, a giving back or an extension may have happened at any later time.
+/// Callers also report operations with an unknown outcome. Such an enqueue may have added its message once, such a dequeue may have leased
+/// any messages, and such an ack, nack or extension may take effect at any later time.
 /// </remarks>
 public sealed class QueueChecker(TimeProvider clock)
 {
-    /// <summary>How long after it was sent a dequeue can still happen of which nobody knows, frozen processes and held up networks included.</summary>
+    /// <summary>
+    /// How long after it was sent a dequeue with an unknown outcome may still take effect, allowing for frozen processes and stalled links.
+    /// </summary>
     private static readonly TimeSpan s_longestDoubt = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentQueue<Enqueue> _enqueues = new();
     private readonly ConcurrentQueue<Delivery> _deliveries = new();
-    private readonly ConcurrentQueue<(long SentAt, int Max)> _perhapsTaken = new();
+    private readonly ConcurrentQueue<(long SentAt, int Max)> _unknownDequeues = new();
 
-    /// <summary>The present moment; taken before a call as its begin.</summary>
+    /// <summary>The current timestamp. Read it before a request to get the request's send time.</summary>
     public long Now => clock.GetTimestamp();
 
-    /// <summary>Messages so far that were put into the queue, or may have been.</summary>
+    /// <summary>The number of enqueues recorded, including those with an unknown outcome.</summary>
     public int Enqueues => _enqueues.Count;
 
-    /// <summary>Deliveries so far.</summary>
+    /// <summary>The number of deliveries recorded.</summary>
     public int Deliveries => _deliveries.Count;
 
-    /// <summary>Acknowledgements so far that were answered with success.</summary>
+    /// <summary>The number of successful acknowledgements.</summary>
     public int Acknowledgements => _deliveries.Count(delivery => delivery.AcknowledgedAt is not null);
 
-    /// <summary>A producer put a message into the queue, or may have done so.</summary>
-    /// <param name="producer">Whose; each waits for an answer before its next call, and its messages of one priority keep their order.</param>
+    /// <summary>Records an enqueue that succeeded or has an unknown outcome.</summary>
+    /// <param name="producer">
+    /// The producer's id. A producer sends one request at a time, so its messages of one priority are ordered.
+    /// </param>
     /// <param name="priority">The message's priority.</param>
-    /// <param name="body">The message, unique.</param>
-    /// <param name="certain">Whether it was acknowledged.</param>
+    /// <param name="body">The message's unique body.</param>
+    /// <param name="certain">True if the enqueue succeeded, false if its outcome is unknown.</param>
     /// <param name="group">The message's group; null if it has none.</param>
     public void Enqueued(int producer, int priority, string body, bool certain, string? group = null) =>
         _enqueues.Enqueue(new Enqueue(_enqueues.Count, producer, priority, body, certain, group));
 
-    /// <summary>A consumer was given a message.</summary>
-    /// <param name="body">The message.</param>
-    /// <param name="sentAt">When the request was sent: the lease cannot have begun earlier.</param>
-    /// <param name="lease">How long it is hidden from others.</param>
-    /// <param name="deliveryCount">What was said about how often it was delivered.</param>
+    /// <summary>Records that a consumer received a message.</summary>
+    /// <param name="body">The message's body.</param>
+    /// <param name="sentAt">When the dequeue was sent. The lease cannot have begun earlier.</param>
+    /// <param name="lease">How long the message is hidden from other consumers.</param>
+    /// <param name="deliveryCount">The delivery count in the response.</param>
     public Delivery Delivered(string body, long sentAt, TimeSpan lease, int deliveryCount)
     {
         var delivery = new Delivery
         {
             Body = body,
             SentAt = sentAt,
-            ToldAt = Now,
+            ReceivedAt = Now,
             Lease = lease,
             DeliveryCount = deliveryCount,
             HeldUntil = sentAt + Ticks(lease),
@@ -61,7 +65,7 @@ public sealed class QueueChecker(TimeProvider clock)
         return delivery;
     }
 
-    /// <summary>The lease was extended for certain.</summary>
+    /// <summary>Records a successful extension of the lease.</summary>
     public void Extended(Delivery delivery, long sentAt, TimeSpan lease)
     {
         ArgumentNullException.ThrowIfNull(delivery);
@@ -69,37 +73,40 @@ public sealed class QueueChecker(TimeProvider clock)
         delivery.PromisedUntil = delivery.HeldUntil;
     }
 
-    /// <summary>The message is being given back, or acknowledged: from the sending on it is not certain that it is still held.</summary>
+    /// <summary>Records that an ack or nack is about to be sent. From now on the consumer no longer certainly holds the message.</summary>
     public void LettingGo(Delivery delivery)
     {
         ArgumentNullException.ThrowIfNull(delivery);
         delivery.HeldUntil = Math.Min(delivery.HeldUntil, Now);
     }
 
-    /// <summary>The acknowledgement was answered with success.</summary>
+    /// <summary>Records a successful acknowledgement.</summary>
     public void Acknowledged(Delivery delivery)
     {
         ArgumentNullException.ThrowIfNull(delivery);
         delivery.AcknowledgedAt = Now;
     }
 
-    /// <summary>The first attempt to let go of the message was refused: the lease had ended.</summary>
+    /// <summary>Records that the first attempt to ack or nack was rejected because the lease had ended.</summary>
     public void Refused(Delivery delivery)
     {
         ArgumentNullException.ThrowIfNull(delivery);
         delivery.WasLostEarly |= Now < delivery.PromisedUntil;
     }
 
-    /// <summary>A dequeue's outcome is open: it may have taken messages that nobody was told of, and that came back behind others.</summary>
-    /// <param name="max">How many it asked for.</param>
-    /// <param name="sentAt">When it was sent: it cannot have taken anything earlier.</param>
-    public void DequeueDoubtful(int max, long sentAt) => _perhapsTaken.Enqueue((sentAt, max));
+    /// <summary>
+    /// Records a dequeue with an unknown outcome. It may have leased messages that no consumer received, which are then delivered out of
+    /// order.
+    /// </summary>
+    /// <param name="max">The number of messages requested.</param>
+    /// <param name="sentAt">When the dequeue was sent.</param>
+    public void DequeueDoubtful(int max, long sentAt) => _unknownDequeues.Enqueue((sentAt, max));
 
-    /// <summary>Everything that is wrong, once the queue was drained; empty if nothing is.</summary>
+    /// <summary>Returns all violations. Call it after the queue has been drained.</summary>
     public IReadOnlyList<string> Violations()
     {
         var violations = new List<string>();
-        ILookup<string, Delivery> deliveries = _deliveries.OrderBy(delivery => delivery.ToldAt).ToLookup(delivery => delivery.Body);
+        ILookup<string, Delivery> deliveries = _deliveries.OrderBy(delivery => delivery.ReceivedAt).ToLookup(delivery => delivery.Body);
         Dictionary<string, Enqueue> enqueues = _enqueues.ToDictionary(enqueue => enqueue.Body);
         violations.AddRange(
             enqueues
@@ -149,12 +156,13 @@ public sealed class QueueChecker(TimeProvider clock)
         }
 
         violations.AddRange(deliveries.Where(delivery => delivery.WasLostEarly).Select(_ => $"lost before its lease had ended: {body}"));
-        // Not in the order in which they were told: an answer that was held up may come after the lease, and after the next delivery.
+        // Sort by delivery count, not by arrival time: a delayed response can arrive after its lease has expired and the message was
+        // redelivered.
         Delivery[] inOrder = [.. deliveries.OrderBy(delivery => delivery.DeliveryCount)];
         for (int i = 1; i < inOrder.Length; i++)
         {
-            // A consumer held it at least until its lease, counted from its request, was over.
-            if (inOrder[..i].Any(earlier => inOrder[i].ToldAt < earlier.HeldUntil))
+            // An earlier consumer held the message at least until HeldUntil.
+            if (inOrder[..i].Any(earlier => inOrder[i].ReceivedAt < earlier.HeldUntil))
             {
                 violations.Add($"delivered again before its lease had ended: {body}");
             }
@@ -170,8 +178,8 @@ public sealed class QueueChecker(TimeProvider clock)
     }
 
     /// <summary>
-    /// No two messages of a group may be out at the same time. Of two of one producer and priority, the later one must not be told to anybody before the
-    /// earlier one is being acknowledged: what came back, or was taken for nobody, goes before the others all the same.
+    /// Checks one message group. No two of its messages may be leased at the same time. For one producer and priority, a message must not
+    /// be delivered before the acknowledgement of its predecessor was sent, even if the predecessor is redelivered.
     /// </summary>
     private static void CheckGroup(IEnumerable<Enqueue> group, ILookup<string, Delivery> deliveries, List<string> violations)
     {
@@ -179,11 +187,11 @@ public sealed class QueueChecker(TimeProvider clock)
         foreach (
             Delivery next in group
                 .SelectMany(enqueue => deliveries[enqueue.Body])
-                .Where(delivery => delivery.HeldUntil > delivery.ToldAt)
-                .OrderBy(delivery => delivery.ToldAt)
+                .Where(delivery => delivery.HeldUntil > delivery.ReceivedAt)
+                .OrderBy(delivery => delivery.ReceivedAt)
         )
         {
-            if (held is not null && held.Body != next.Body && next.ToldAt < held.HeldUntil)
+            if (held is not null && held.Body != next.Body && next.ReceivedAt < held.HeldUntil)
             {
                 violations.Add($"delivered while a consumer had {held.Body} of its group: {next.Body}");
             }
@@ -197,7 +205,7 @@ public sealed class QueueChecker(TimeProvider clock)
             foreach (Enqueue enqueue in line.OrderBy(enqueue => enqueue.Index))
             {
                 Delivery[] all = [.. deliveries[enqueue.Body]];
-                if (Array.Exists(all, delivery => delivery.ToldAt < doneAt))
+                if (Array.Exists(all, delivery => delivery.ReceivedAt < doneAt))
                 {
                     violations.Add($"delivered before an earlier one of its group was done: {enqueue.Body}");
                 }
@@ -214,51 +222,53 @@ public sealed class QueueChecker(TimeProvider clock)
     }
 
     /// <summary>
-    /// Of two messages of one producer, priority and group, the later one must not be told to anybody before somebody begins to ask who then gets the
-    /// earlier one for the first time.
+    /// Checks FIFO order per producer, priority and group. A message was overtaken if a later message had already been received when the
+    /// dequeue that first delivered it was sent.
     /// </summary>
     private void CheckOrder(Dictionary<string, Enqueue> enqueues, ILookup<string, Delivery> deliveries, List<string> violations)
     {
-        var overtaken = new List<(long LaterTold, string Body)>();
+        var overtaken = new List<(long LaterReceived, string Body)>();
         foreach (
             IGrouping<(int, int, string?), Enqueue> line in enqueues.Values.GroupBy(enqueue =>
                 (enqueue.Producer, enqueue.Priority, enqueue.Group)
             )
         )
         {
-            long laterTold = long.MaxValue;
+            long laterReceived = long.MaxValue;
             foreach (Enqueue enqueue in line.OrderByDescending(enqueue => enqueue.Index))
             {
                 if (deliveries[enqueue.Body].FirstOrDefault(delivery => delivery.DeliveryCount == 1) is { } first)
                 {
-                    if (first.SentAt > laterTold)
+                    if (first.SentAt > laterReceived)
                     {
-                        overtaken.Add((laterTold, enqueue.Body));
+                        overtaken.Add((laterReceived, enqueue.Body));
                     }
 
-                    laterTold = Math.Min(laterTold, first.ToldAt);
+                    laterReceived = Math.Min(laterReceived, first.ReceivedAt);
                 }
             }
         }
 
-        // What was taken for nobody goes back as if never delivered, and is told of later than what was behind it.
+        // A message leased by a dequeue whose response was lost can return to the queue as undelivered, and then legitimately arrives late.
         violations.AddRange(Unexplained(overtaken).Select(body => $"overtaken: {body}"));
     }
 
-    /// <summary>Those for whom no dequeue is left that may have had them when others left before them.</summary>
-    private IEnumerable<string> Unexplained(IEnumerable<(long LaterTold, string Body)> overtaken)
+    /// <summary>
+    /// Matches overtaken messages with dequeues of unknown outcome that may have held them at the time, and returns the messages left over.
+    /// </summary>
+    private IEnumerable<string> Unexplained(IEnumerable<(long LaterReceived, string Body)> overtaken)
     {
         var doubts = new Queue<long>(
-            _perhapsTaken.OrderBy(doubt => doubt.SentAt).SelectMany(doubt => Enumerable.Repeat(doubt.SentAt, doubt.Max))
+            _unknownDequeues.OrderBy(doubt => doubt.SentAt).SelectMany(doubt => Enumerable.Repeat(doubt.SentAt, doubt.Max))
         );
-        foreach ((long laterTold, string body) in overtaken.Order())
+        foreach ((long laterReceived, string body) in overtaken.Order())
         {
-            while (doubts.TryPeek(out long sentAt) && sentAt + Ticks(s_longestDoubt) < laterTold)
+            while (doubts.TryPeek(out long sentAt) && sentAt + Ticks(s_longestDoubt) < laterReceived)
             {
                 doubts.Dequeue();
             }
 
-            if (!doubts.TryPeek(out long first) || first > laterTold)
+            if (!doubts.TryPeek(out long first) || first > laterReceived)
             {
                 yield return body;
             }
@@ -271,15 +281,15 @@ public sealed class QueueChecker(TimeProvider clock)
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
 
-    /// <summary>A message that a consumer was given.</summary>
+    /// <summary>One delivery of a message to a consumer.</summary>
     public sealed class Delivery
     {
-        /// <summary>The message.</summary>
+        /// <summary>The message's body.</summary>
         public string Body { get; internal init; } = "";
 
         internal long SentAt { get; init; }
 
-        internal long ToldAt { get; init; }
+        internal long ReceivedAt { get; init; }
 
         internal TimeSpan Lease { get; init; }
 
@@ -293,7 +303,7 @@ public sealed class QueueChecker(TimeProvider clock)
 
         internal bool WasLostEarly { get; set; }
 
-        /// <summary>Whether the outcome of an acknowledgement is open.</summary>
+        /// <summary>Whether an acknowledgement was sent and its outcome is unknown.</summary>
         public bool IsDoubtful { get; set; }
     }
 

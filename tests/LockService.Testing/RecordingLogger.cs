@@ -3,13 +3,13 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Testing;
 
-/// <summary>Keeps what was logged, for tests of what an operator gets to read.</summary>
+/// <summary>A logger that keeps its messages in memory, for assertions.</summary>
 /// <typeparam name="T">The category.</typeparam>
 public sealed class RecordingLogger<T> : ILogger<T>
 {
     private readonly ConcurrentQueue<(LogLevel Level, string Text)> _lines = new();
 
-    /// <summary>What was logged so far, oldest first.</summary>
+    /// <summary>The messages logged so far, oldest first.</summary>
     public IReadOnlyCollection<(LogLevel Level, string Text)> Lines => _lines;
 
     /// <inheritdoc/>

@@ -3,10 +3,10 @@ namespace LockService.Testing;
 /// <summary>The files of the repository that the tests were built from.</summary>
 public static class Repository
 {
-    /// <summary>The top folder: the one that has the solution.</summary>
+    /// <summary>The repository's root directory, which contains the solution file.</summary>
     public static string Root { get; } = Find(AppContext.BaseDirectory);
 
-    /// <summary>The full path of a file, given relative to the top.</summary>
+    /// <summary>Converts a path relative to the repository root into a full path.</summary>
     public static string File(string path) => Path.Combine(Root, path);
 
     private static string Find(string directory) =>

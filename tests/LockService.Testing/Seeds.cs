@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace LockService.Testing;
 
-/// <summary>Where tests get their random choices from. <c>LOCKSERVICE_SEED</c> repeats those of an earlier run.</summary>
+/// <summary>Provides seeds for randomized tests. Set <c>LOCKSERVICE_SEED</c> to reproduce an earlier run.</summary>
 public static class Seeds
 {
-    /// <summary>A seed, which is printed before anything can fail.</summary>
+    /// <summary>Chooses a seed and prints it, so that a failure can be reproduced.</summary>
     /// <param name="print">Writes a line of the test's output.</param>
-    /// <param name="usual">The seed unless one is given; null for a new one.</param>
+    /// <param name="usual">The seed to use if <c>LOCKSERVICE_SEED</c> is not set, or null for a random one.</param>
     public static int Draw(Action<string> print, int? usual = null)
     {
         int seed = Environment.GetEnvironmentVariable("LOCKSERVICE_SEED") is { Length: > 0 } given

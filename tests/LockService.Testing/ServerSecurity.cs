@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LockService.Testing;
 
-/// <summary>The files and settings by which a <see cref="ZooKeeperServer"/> has a TLS port and SASL users.</summary>
+/// <summary>Writes the key stores and JAAS configuration that enable TLS and SASL on a <see cref="ZooKeeperServer"/>.</summary>
 internal static class ServerSecurity
 {
     internal static async Task<Dictionary<string, string>> WriteTlsAsync(string directory, int securePort, CertificateAuthority authority)

@@ -1,81 +1,53 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
-using System.Text.Json.Nodes;
 
 namespace LockService.Testing;
 
 /// <summary>
-/// The service as a process of its own, the way it is deployed, on a port of its own. It ends with the test process, however that ends:
-/// a shell watches over it and kills it when the pipe from the test process closes.
+/// The service in a process of its own, for tests that kill or signal it, or that depend on its environment, heap limit or standard output.
+/// The process exits with the test process, even if that crashes (see <see cref="StartupHook"/>). Only the methods that send signals need
+/// Unix.
 /// </summary>
-public sealed class ServiceProcess : IAsyncDisposable
+public sealed class ServiceProcess : TestService
 {
-    /// <summary>Prints the service's process id, then waits for the end of the pipe, and kills what is left of it.</summary>
-    private const string Watchdog = """
-        exec 3<&0 2>/dev/null
-        "$@" </dev/null 3<&- 2>&1 &
-        service=$!
-        echo $service
-        { read -r _; kill -9 $service; } <&3 >/dev/null 2>&1 &
-        wait $service
-        """;
-
-    /// <summary>How many lines of the audit are kept: there is one for each change.</summary>
-    private const int MaxAudited = 1000;
-
-    private readonly ConcurrentQueue<string> _log = new();
-    private readonly ConcurrentQueue<string> _audit = new();
     private readonly Process _process;
-    private readonly Task<int> _exited;
 
-    private ServiceProcess(Process process, Uri address, int processId)
+    private ServiceProcess(string assembly, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
     {
-        _process = process;
-        _exited = FollowAsync();
-        Address = address;
-        ProcessId = processId;
-        Http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1000 })
-        {
-            BaseAddress = address,
-            Timeout = TimeSpan.FromMinutes(12),
-        };
+        string urls = secure is null ? Address.ToString() : $"{Address};{secure}";
+        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, "dotnet", assembly, "--urls", urls, .. settings]);
+        start.RedirectStandardInput = true;
+        start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
+        _process = Process.Start(start)!;
+        ProcessId = _process.Id;
+        Exited = WaitForExitAsync();
     }
 
     /// <summary>
-    /// The service's assembly, which the build puts beside the tests that reference it. <c>LOCKSERVICE_TEST_SERVICE</c> names another one: most of what a
-    /// service does in a test is to start, which takes half the time if it was compiled ahead.
+    /// The service's assembly, which the build copies next to the tests that reference it. <c>LOCKSERVICE_TEST_SERVICE</c> selects another
+    /// build, such as a published one.
     /// </summary>
     public static string BuiltAssembly { get; } =
         Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_SERVICE") ?? Path.Combine(AppContext.BaseDirectory, "LockService.Api.dll");
 
-    /// <summary>Where it listens.</summary>
-    public Uri Address { get; }
-
-    /// <summary>The service's own process id.</summary>
+    /// <summary>The operating system's id of the process.</summary>
     public int ProcessId { get; }
 
-    /// <summary>A client for <see cref="Address"/>.</summary>
-    public HttpClient Http { get; }
+    /// <summary>Completes with the exit code once all output has been read. After a fatal signal the code is 128 plus the signal's number.</summary>
+    public Task<int> Exited { get; }
 
-    /// <summary>Completes with the exit code; 128 + the signal's number after a signal.</summary>
-    public Task<int> Exited => _exited;
-
-    /// <summary>Starts the service and waits until it answers; not until it is ready.</summary>
+    /// <summary>Starts the service and waits until it responds. It may not be ready yet.</summary>
     /// <param name="assembly">The service's assembly.</param>
-    /// <param name="zooKeeper">The connect string; empty for a service that keeps its state itself.</param>
-    /// <param name="settings">More settings, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
+    /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
+    /// <param name="settings">Command-line arguments, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
     public static Task<ServiceProcess> StartAsync(string assembly, string zooKeeper, params string[] settings) =>
         StartAsync(assembly, zooKeeper, [], settings);
 
-    /// <summary>Starts the service and waits until it answers; not until it is ready.</summary>
+    /// <summary>Starts the service and waits until it responds. It may not be ready yet.</summary>
     /// <param name="assembly">The service's assembly.</param>
-    /// <param name="zooKeeper">The connect string; empty for a service that keeps its state itself.</param>
-    /// <param name="environment">Variables of its environment, such as <c>LD_PRELOAD=...</c>, and then a command that runs it, if any; the shell that watches over it does not get them.</param>
-    /// <param name="settings">More settings.</param>
-    /// <param name="secure">Where it is to listen for https besides; null for nowhere.</param>
+    /// <param name="zooKeeper">The connect string, or empty for the embedded store.</param>
+    /// <param name="environment">Variables as <c>NAME=value</c>, optionally followed by a wrapper command that executes the service.</param>
+    /// <param name="settings">Command-line arguments.</param>
+    /// <param name="secure">An additional HTTPS address to listen on.</param>
     public static async Task<ServiceProcess> StartAsync(
         string assembly,
         string zooKeeper,
@@ -84,33 +56,10 @@ public sealed class ServiceProcess : IAsyncDisposable
         Uri? secure = null
     )
     {
-        var address = new Uri($"http://127.0.0.1:{FreePort.Next()}");
-        string[] command =
-        [
-            "-c",
-            Watchdog,
-            "watchdog",
-            "env",
-            .. environment,
-            "dotnet",
-            assembly,
-            "--urls",
-            secure is null ? address.ToString() : $"{address};{secure}",
-            $"--LockService:ZooKeeper={zooKeeper}",
-            .. settings,
-        ];
-        var start = new ProcessStartInfo("sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        HideTestVariables(start);
-        Process process = Process.Start(start)!;
-        int processId = int.Parse((await process.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
-        var service = new ServiceProcess(process, address, processId);
+        var service = new ServiceProcess(assembly, environment, [$"--LockService:ZooKeeper={zooKeeper}", .. settings], secure);
         try
         {
-            await Eventually.TrueAsync(
-                "the service answers",
-                () => service.StatusIsAsync("/livez", HttpStatusCode.OK),
-                TimeSpan.FromSeconds(60)
-            );
+            await service.LiveAsync();
             return service;
         }
         catch (Exception e)
@@ -120,107 +69,84 @@ public sealed class ServiceProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps the settings of the tests from a service, which would take them for misspelt ones of its own, and that the tests may run in a container.</summary>
+    /// <summary>Removes variables that the service would misread: the tests' own settings, and the hint that it runs in a container.</summary>
     public static void HideTestVariables(ProcessStartInfo start)
     {
         start.Environment.Remove("DOTNET_RUNNING_IN_CONTAINER");
-        foreach (
-            string name in start
-                .Environment.Keys.Where(name => name.StartsWith("LOCKSERVICE_", StringComparison.OrdinalIgnoreCase))
-                .ToArray()
-        )
+        string[] names = [.. start.Environment.Keys.Where(name => name.StartsWith("LOCKSERVICE_", StringComparison.OrdinalIgnoreCase))];
+        foreach (string name in names)
         {
             start.Environment.Remove(name);
         }
     }
 
-    /// <summary>Waits until the service is ready.</summary>
-    public Task ReadyAsync() =>
-        Eventually.TrueAsync("the service is ready", () => StatusIsAsync("/readyz", HttpStatusCode.OK), TimeSpan.FromSeconds(60));
-
-    /// <summary>Ends the process like a crash would.</summary>
+    /// <summary>Kills the process, as a crash would.</summary>
+    /// <exception cref="InvalidOperationException">The process had already exited.</exception>
     public async Task KillAsync()
     {
-        await SignalAsync("KILL");
-        await Eventually.CompletesAsync("the killed service is gone", Exited);
+        ThrowIfExited();
+        _process.Kill();
+        await Eventually.CompletesAsync("the killed service has exited", Exited);
     }
 
-    /// <summary>Asks the process to shut down.</summary>
+    /// <summary>Requests a graceful shutdown with SIGTERM.</summary>
     public Task TerminateAsync() => SignalAsync("TERM");
 
-    /// <summary>Stops the process without ending it.</summary>
+    /// <summary>Suspends the process with SIGSTOP.</summary>
     public Task FreezeAsync() => SignalAsync("STOP");
 
-    /// <summary>Lets a frozen process go on.</summary>
+    /// <summary>Resumes a suspended process with SIGCONT.</summary>
     public Task ThawAsync() => SignalAsync("CONT");
 
-    /// <summary>All that it printed, and the last lines of its audit.</summary>
-    public string Log => string.Join('\n', _log.Concat(_audit));
-
-    /// <summary>The last lines of what it printed, without those of its audit.</summary>
-    public string LogTail() => string.Join('\n', _log.TakeLast(40));
-
-    /// <summary>The last lines of its audit.</summary>
-    public IReadOnlyList<string> AuditTail() => _audit.ToArray();
-
-    /// <summary>The requests that those lines tell of. Others count what is missing, such as refusals of somebody who was refused very often.</summary>
-    public IReadOnlyList<JsonObject> AuditedRequests() => [.. _audit.Select(line => JsonNode.Parse(line)!["State"]).OfType<JsonObject>()];
-
-    /// <summary>Kills the process if it still runs.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Kills the process if it is still running.</summary>
+    public override async ValueTask DisposeAsync()
     {
         Http.Dispose();
-        _process.StandardInput.Close();
-        await _exited;
+        if (!Exited.IsCompleted)
+        {
+            _process.Kill();
+        }
+
+        await Exited;
         _process.Dispose();
     }
 
-    private async Task<int> FollowAsync()
+    /// <inheritdoc/>
+    protected override void ThrowIfExited()
     {
-        while (await _process.StandardOutput.ReadLineAsync() is { } line)
+        if (Exited.IsCompleted || _process.HasExited)
         {
-            if (!line.Contains("\"Category\":\"LockService.Audit\"", StringComparison.Ordinal))
-            {
-                _log.Enqueue(line);
-                continue;
-            }
-
-            _audit.Enqueue(line);
-            if (_audit.Count > MaxAudited)
-            {
-                _audit.TryDequeue(out _);
-            }
+            throw new InvalidOperationException($"The service, process {ProcessId}, has exited.\n{LogTail()}");
         }
+    }
 
+    private async Task<int> WaitForExitAsync()
+    {
+        await Task.WhenAll(ReadLogAsync(_process.StandardOutput), ReadLogAsync(_process.StandardError));
         await _process.WaitForExitAsync();
         return _process.ExitCode;
     }
 
-    private async Task<bool> StatusIsAsync(string path, HttpStatusCode expected)
-    {
-        if (_exited.IsCompleted)
-        {
-            throw new InvalidOperationException($"the service has ended with exit code {await _exited}");
-        }
-
-        try
-        {
-            using HttpResponseMessage response = await Http.GetAsync(new Uri(path, UriKind.Relative));
-            return response.StatusCode == expected;
-        }
-        catch (Exception e) when (e is HttpRequestException or SocketException)
-        {
-            return false;
-        }
-    }
+    /// <summary>Uses a thread of its own, because on Windows even an asynchronous read of a child's output blocks a thread of the pool.</summary>
+    private Task ReadLogAsync(StreamReader output) =>
+        Task.Factory.StartNew(
+            () =>
+            {
+                while (output.ReadLine() is { } line)
+                {
+                    AddLogLine(line);
+                }
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     private async Task SignalAsync(string signal)
     {
-        using Process kill = Process.Start("sh", ["-c", "kill -$0 $1", signal, $"{ProcessId}"]);
-        await kill.WaitForExitAsync();
-        if (kill.ExitCode != 0)
+        if (!await ChildProcess.TrySignalAsync(ProcessId, signal))
         {
-            throw new InvalidOperationException($"Signal {signal} could not be sent to the service, process {ProcessId}.\n{LogTail()}");
+            throw new InvalidOperationException($"Could not send SIG{signal} to the service, process {ProcessId}.\n{LogTail()}");
         }
     }
 }

@@ -5,8 +5,7 @@ using LockService.ZooKeeper.Protocol;
 namespace LockService.Testing;
 
 /// <summary>
-/// Ends somebody's session: connects with the same id and password, which takes the session over, and closes it. The owner then learns
-/// of it as of an expiry.
+/// Ends a client's session by connecting with its id and password and closing it. The client sees this as a session expiry.
 /// </summary>
 internal static class SessionKiller
 {
@@ -17,11 +16,11 @@ internal static class SessionKiller
             throw new InvalidOperationException($"There is no session 0x{sessionId:x} with that password.");
         }
 
-        // The owner may have taken the session back before it was closed: only a server that does not know it any more is proof.
+        // The owner may have reconnected before the close took effect. Repeat until the server no longer knows the session.
         await Eventually.TrueAsync("the session is gone", async () => !await TryCloseAsync(port, sessionId, password, cancellationToken));
     }
 
-    /// <returns>False if the server knows no such session.</returns>
+    /// <returns>False if the session does not exist.</returns>
     private static async Task<bool> TryCloseAsync(int port, long sessionId, byte[] password, CancellationToken cancellationToken)
     {
         using var socket = new TcpClient();
@@ -40,19 +39,19 @@ internal static class SessionKiller
         }
         catch (IOException)
         {
-            // Thrown out by the owner's own reconnect.
+            // The owner reconnected, which made the server close this connection.
         }
 
         return true;
     }
 
-    /// <summary>Both requests in one segment, since the owner reconnects at once.</summary>
+    /// <summary>Encodes the connect and close requests together, to win the race against the owner's reconnect.</summary>
     private static byte[] Frames(long sessionId, byte[] password)
     {
         using var writer = new JuteWriter();
         new ConnectRequest(0, 10_000, sessionId, password).WriteTo(writer);
         int frame = writer.BeginFrame();
-        // Far from the owner's own numbers, so that no reply can be taken for an answer to one of his requests.
+        // Use an xid far from the owner's, so that the server cannot confuse this request with one of the owner's.
         writer.WriteInt(int.MaxValue);
         writer.WriteInt((int)OpCode.CloseSession);
         writer.EndFrame(frame);

@@ -7,10 +7,13 @@ using System.Text.Json.Nodes;
 
 namespace LockService.Testing;
 
-/// <summary>A client of the service's socket. As a handler of <see cref="HttpClient"/> it lets tests that speak HTTP go through it.</summary>
+/// <summary>
+/// A client for the service's WebSocket endpoint. It is also an <see cref="HttpMessageHandler"/>, so that HTTP tests can run over the
+/// WebSocket.
+/// </summary>
 public sealed class SocketClient : HttpMessageHandler
 {
-    /// <summary>How often a silent connection is asked whether it lives, and how long it may take to answer.</summary>
+    /// <summary>The keep-alive ping interval, which is also the timeout for the pong.</summary>
     private static readonly TimeSpan s_pingInterval = TimeSpan.FromSeconds(15);
 
     private readonly ClientWebSocket _socket = new();
@@ -19,23 +22,24 @@ public sealed class SocketClient : HttpMessageHandler
     private Task _receiving = Task.CompletedTask;
     private long _last;
 
-    /// <summary>Whatever answers no request that this client knows, such as events.</summary>
+    /// <summary>Received messages that are not the response to a pending request, such as events.</summary>
     public ConcurrentQueue<JsonObject> Others { get; } = new();
 
-    /// <summary>Completes when the service has closed the connection, or it broke.</summary>
+    /// <summary>Completes when the connection has closed or broken.</summary>
     public Task Ended => _receiving;
 
-    /// <summary>Why the service closed the connection; null if it did not.</summary>
+    /// <summary>The close status that the service sent, or null.</summary>
     public WebSocketCloseStatus? CloseStatus => _socket.CloseStatus;
 
     /// <summary>Opens a connection.</summary>
-    /// <exception cref="WebSocketException">There is no service, or it refuses.</exception>
+    /// <exception cref="WebSocketException">The service is unreachable or rejected the connection.</exception>
     public static async Task<SocketClient> ConnectAsync(
         Uri service,
-        CancellationToken cancellation = default,
+        CancellationToken cancellationToken = default,
         params (string Name, string Value)[] headers
     )
     {
+        ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(headers);
         var client = new SocketClient();
         client._socket.Options.AddSubProtocol("lockservice.v1");
@@ -47,7 +51,10 @@ public sealed class SocketClient : HttpMessageHandler
 
         try
         {
-            await client._socket.ConnectAsync(new UriBuilder(service) { Scheme = "ws", Path = "/v1/socket" }.Uri, cancellation);
+            await client._socket.ConnectAsync(
+                new UriBuilder(service) { Scheme = "ws", Path = $"{service.AbsolutePath.TrimEnd('/')}/v1/socket" }.Uri,
+                cancellationToken
+            );
         }
         catch
         {
@@ -59,7 +66,7 @@ public sealed class SocketClient : HttpMessageHandler
         return client;
     }
 
-    /// <summary>Sends a message as it is.</summary>
+    /// <summary>Sends a raw text message.</summary>
     public async Task SendAsync(string message)
     {
         await _turn.WaitAsync();
@@ -73,17 +80,17 @@ public sealed class SocketClient : HttpMessageHandler
         }
     }
 
-    /// <summary>Sends a request, without its id, and waits for the answer.</summary>
+    /// <summary>Adds an id to a JSON request, sends it, and returns the response.</summary>
     public async Task<JsonObject> AskAsync(string request)
     {
         ArgumentNullException.ThrowIfNull(request);
         return JsonObject.Create(await AskAsync(request[1..], CancellationToken.None))!;
     }
 
-    /// <summary>Says that it leaves, and goes on reading.</summary>
+    /// <summary>Sends a close frame, and keeps receiving.</summary>
     public Task CloseAsync() => _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
 
-    /// <summary>Leaves without a word.</summary>
+    /// <summary>Aborts the connection without a close frame.</summary>
     public void Cut() => _socket.Abort();
 
     /// <inheritdoc/>
@@ -118,7 +125,7 @@ public sealed class SocketClient : HttpMessageHandler
         }
         catch (Exception e) when (e is WebSocketException or ObjectDisposedException)
         {
-            throw new IOException("The connection is over.", e);
+            throw new IOException("The WebSocket is closed.", e);
         }
     }
 
@@ -130,7 +137,9 @@ public sealed class SocketClient : HttpMessageHandler
         base.Dispose(disposing);
     }
 
-    /// <summary>What every answer has, a socket leaves out.</summary>
+    /// <summary>
+    /// Converts a WebSocket response to an HTTP response, restoring the default headers that the WebSocket protocol omits.
+    /// </summary>
     private static HttpResponseMessage ToResponse(JsonElement answer)
     {
         int status = answer.GetProperty("status").GetInt32();
@@ -160,17 +169,17 @@ public sealed class SocketClient : HttpMessageHandler
         return response;
     }
 
-    /// <param name="members">The request but for its beginning, which is its id.</param>
-    /// <param name="cancellation">Hangs it up.</param>
-    private async Task<JsonElement> AskAsync(string members, CancellationToken cancellation)
+    /// <param name="members">The JSON request without its opening brace, so that the id can be prepended.</param>
+    /// <param name="cancellationToken">Sends a cancel message for the request.</param>
+    private async Task<JsonElement> AskAsync(string members, CancellationToken cancellationToken)
     {
         long id = Interlocked.Increment(ref _last);
         var answer = new TaskCompletionSource<JsonElement>(TaskCreationOptions.RunContinuationsAsynchronously);
         _asked[id] = answer;
         try
         {
-            await SendAsync($"{{\"id\":{id},{members}").WaitAsync(cancellation);
-            return await answer.Task.WaitAsync(cancellation);
+            await SendAsync($"{{\"id\":{id},{members}").WaitAsync(cancellationToken);
+            return await answer.Task.WaitAsync(cancellationToken);
         }
         catch (OperationCanceledException)
         {
@@ -197,23 +206,23 @@ public sealed class SocketClient : HttpMessageHandler
                 message.Write(buffer, 0, received.Count);
                 if (received.EndOfMessage)
                 {
-                    TakeIn(JsonElement.Parse(message.ToArray()));
+                    OnMessage(JsonElement.Parse(message.ToArray()));
                     message.SetLength(0);
                 }
             }
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // It is cut.
+            // The connection broke. The pending requests are failed below.
         }
 
         foreach (TaskCompletionSource<JsonElement> open in _asked.Values)
         {
-            open.TrySetException(new IOException("The connection ended before the answer."));
+            open.TrySetException(new IOException("The WebSocket closed before the response arrived."));
         }
     }
 
-    private void TakeIn(JsonElement message)
+    private void OnMessage(JsonElement message)
     {
         foreach (JsonElement one in message.ValueKind == JsonValueKind.Array ? [.. message.EnumerateArray()] : new[] { message })
         {

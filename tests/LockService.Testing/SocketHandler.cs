@@ -2,8 +2,8 @@ using System.Net.WebSockets;
 
 namespace LockService.Testing;
 
-/// <summary>Sends all requests of an <see cref="HttpClient"/> through one socket of the service, and opens the next one when that has ended.</summary>
-/// <param name="service">Where the service is.</param>
+/// <summary>Sends all requests of an <see cref="HttpClient"/> over one WebSocket, and reconnects when it closes.</summary>
+/// <param name="service">The service's base address.</param>
 public sealed class SocketHandler(Uri service) : HttpMessageHandler
 {
     private static readonly TimeSpan s_openingTime = TimeSpan.FromSeconds(5);
@@ -14,15 +14,17 @@ public sealed class SocketHandler(Uri service) : HttpMessageHandler
     private long _requests;
     private int _opened;
 
-    /// <summary>How many requests were sent.</summary>
+    /// <summary>The number of requests sent.</summary>
     public long Requests => Interlocked.Read(ref _requests);
 
-    /// <summary>How many sockets there were.</summary>
+    /// <summary>The number of WebSockets opened.</summary>
     public int Opened => Volatile.Read(ref _opened);
 
     /// <inheritdoc/>
-    /// <exception cref="HttpRequestException">No socket could be opened, and so nothing was sent: its error is a connection error.</exception>
-    /// <exception cref="IOException">The socket ended before the answer. What became of the request is not known.</exception>
+    /// <exception cref="HttpRequestException">
+    /// The WebSocket could not be opened, so the request was not sent. Reported as a connection error.
+    /// </exception>
+    /// <exception cref="IOException">The WebSocket closed before the response arrived, so the outcome is unknown.</exception>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         using var way = new HttpMessageInvoker(await FindAsync().WaitAsync(cancellationToken), disposeHandler: false);

@@ -3,25 +3,32 @@ using LockService.ZooKeeper;
 namespace LockService.Testing;
 
 /// <summary>
-/// One server for tests that need a ZooKeeper, whichever it is. By default it is the node of <c>LockService.Node</c>, which starts at once;
-/// <c>LOCKSERVICE_TEST_ZOOKEEPER=apache</c> makes it Apache ZooKeeper.
+/// A ZooKeeper-compatible server for tests. The default is the embedded store, which starts instantly. Set
+/// <c>LOCKSERVICE_TEST_ZOOKEEPER=apache</c> to use Apache ZooKeeper.
 /// </summary>
 public abstract class TestServer : IAsyncDisposable
 {
     private const string Switch = "LOCKSERVICE_TEST_ZOOKEEPER";
 
-    /// <summary>The client port; the same over the server's whole life, restarts included.</summary>
+    /// <summary>The client port, which stays the same across restarts.</summary>
     public abstract int Port { get; }
 
-    /// <summary>Where clients connect to, without a chroot.</summary>
+    /// <summary>The connect string, without a chroot.</summary>
     public string ConnectString => $"127.0.0.1:{Port}";
 
-    /// <summary>Starts a new, empty server that answers.</summary>
-    public static async Task<TestServer> StartAnyAsync() => IsApache ? await ZooKeeperServer.StartNewAsync() : new NodeServer();
+    /// <summary>Starts a new, empty server and waits until it is serving.</summary>
+    public static async Task<TestServer> StartAnyAsync() => IsApache ? await ZooKeeperServer.StartNewAsync() : new EmbeddedTestServer();
 
-    /// <summary>As <see cref="StartAnyAsync"/>, for tests that neither stop the server nor look at other tests' nodes: all share one process of Apache's.</summary>
+    /// <summary>Like <see cref="StartAnyAsync"/>, but faster, for tests that never stop the server.</summary>
+    public static async Task<TestServer> StartInMemoryAsync() =>
+        IsApache ? await ZooKeeperServer.StartNewAsync() : new InMemoryTestServer();
+
+    /// <summary>
+    /// Like <see cref="StartAnyAsync"/>, for tests that use their own chroot and never stop the server. With Apache ZooKeeper, they all
+    /// share one process.
+    /// </summary>
     internal static async Task<TestServer> ShareAnyAsync() =>
-        IsApache ? new SharedServer(await SharedServer.Process.Value) : new NodeServer();
+        IsApache ? new SharedServer(await SharedServer.Process.Value) : new InMemoryTestServer();
 
     private static bool IsApache =>
         Environment.GetEnvironmentVariable(Switch) switch
@@ -31,10 +38,10 @@ public abstract class TestServer : IAsyncDisposable
             { } other => throw new InvalidOperationException($"{Switch} is 'node' or 'apache', not '{other}'."),
         };
 
-    /// <summary>Cuts all connections and stops the server; port and data are kept for <see cref="StartAsync"/>.</summary>
+    /// <summary>Closes all connections and stops the server. The port and data are kept for <see cref="StartAsync"/>.</summary>
     public abstract Task StopAsync();
 
-    /// <summary>Starts the stopped server again, on the same port and data, and waits until it answers.</summary>
+    /// <summary>Starts the stopped server with the same port and data, and waits until it is serving.</summary>
     public abstract Task StartAsync();
 
     /// <summary>Stops the server and starts it again.</summary>
@@ -44,17 +51,17 @@ public abstract class TestServer : IAsyncDisposable
         await StartAsync();
     }
 
-    /// <summary>Ends a client's session from outside, as an expiry would: its ephemeral nodes are gone when this returns.</summary>
+    /// <summary>Ends a client's session, as an expiry would. Its ephemeral znodes are gone when this returns.</summary>
     public Task KillSessionAsync(ZooKeeperClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
         return SessionKiller.KillAsync(Port, client.SessionId, client.SessionPassword);
     }
 
-    /// <summary>Ends a session of which the id and the password are known; see <see cref="KillSessionAsync(ZooKeeperClient)"/>.</summary>
-    /// <param name="sessionId">The session.</param>
-    /// <param name="password">Its password.</param>
-    /// <param name="cancellationToken">Gives up, for a server that may not answer; the session may have ended or not.</param>
+    /// <summary>Ends the session with the given id and password. See <see cref="KillSessionAsync(ZooKeeperClient)"/>.</summary>
+    /// <param name="sessionId">The session id.</param>
+    /// <param name="password">The session password.</param>
+    /// <param name="cancellationToken">Cancels the attempt, in which case the session may or may not have ended.</param>
     /// <exception cref="InvalidOperationException">There is no such session.</exception>
     public Task KillSessionAsync(long sessionId, byte[] password, CancellationToken cancellationToken = default) =>
         SessionKiller.KillAsync(Port, sessionId, password, cancellationToken);
@@ -63,7 +70,7 @@ public abstract class TestServer : IAsyncDisposable
     public abstract ValueTask DisposeAsync();
 }
 
-/// <summary>An Apache ZooKeeper that others use too. It ends with the test process.</summary>
+/// <summary>An Apache ZooKeeper server that many tests share. It exits with the test process.</summary>
 internal sealed class SharedServer(ZooKeeperServer server) : TestServer
 {
     internal static readonly Lazy<Task<ZooKeeperServer>> Process = new(() => ZooKeeperServer.StartNewAsync());

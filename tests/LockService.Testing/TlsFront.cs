@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LockService.Testing;
 
-/// <summary>Puts TLS, with any certificate, in front of a server that speaks in clear.</summary>
+/// <summary>A TLS-terminating proxy in front of a plaintext server, so that tests can present any certificate.</summary>
 public sealed class TlsFront : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -16,10 +16,10 @@ public sealed class TlsFront : IDisposable
     private int _established;
 
     /// <summary>Starts to listen.</summary>
-    /// <param name="targetPort">The port of the server behind it.</param>
-    /// <param name="certificate">What it presents.</param>
-    /// <param name="protocols">What it speaks.</param>
-    /// <param name="clientsFrom">Who must have signed the certificates of clients; null to ask for none.</param>
+    /// <param name="targetPort">The port to forward to.</param>
+    /// <param name="certificate">The server certificate to present.</param>
+    /// <param name="protocols">The TLS versions to accept.</param>
+    /// <param name="clientsFrom">The CA that must have signed the client's certificate, or null to require none.</param>
     public TlsFront(int targetPort, X509Certificate2 certificate, SslProtocols protocols, CertificateAuthority? clientsFrom = null)
     {
         _targetPort = targetPort;
@@ -46,13 +46,13 @@ public sealed class TlsFront : IDisposable
     /// <summary>The port.</summary>
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Number of connections made.</summary>
+    /// <summary>The number of TCP connections accepted.</summary>
     public int Attempts => Volatile.Read(ref _attempts);
 
-    /// <summary>Number of those on which data passed the handshake.</summary>
+    /// <summary>The number of connections that completed the handshake and sent data.</summary>
     public int Established => Volatile.Read(ref _established);
 
-    /// <summary>Stops listening; connections end with their clients.</summary>
+    /// <summary>Stops listening. Open connections end when their clients close them.</summary>
     public void Dispose() => _listener.Dispose();
 
     private async Task AcceptAsync()
@@ -68,7 +68,7 @@ public sealed class TlsFront : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Disposed of.
+            // The listener was disposed.
         }
     }
 
@@ -92,7 +92,7 @@ public sealed class TlsFront : IDisposable
         }
         catch (Exception e) when (e is IOException or AuthenticationException or SocketException or ObjectDisposedException)
         {
-            // The client did not like us, or we did not like it.
+            // The handshake failed or the connection closed, which tests provoke on purpose.
         }
     }
 }

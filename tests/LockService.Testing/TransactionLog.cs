@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
 using System.Text;
-using LockService.Node.Moving;
+using LockService.EmbeddedStore.Backup;
 
 namespace LockService.Testing;
 
-/// <summary>Writes a file of transactions as a ZooKeeper server does, for states that would take years to reach.</summary>
+/// <summary>
+/// Writes files in ZooKeeper's transaction log format, to create states that would take years to reach, such as very high versions.
+/// </summary>
 internal static class TransactionLog
 {
     private static readonly DateTimeOffset s_time = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -12,11 +14,11 @@ internal static class TransactionLog
     private const int SetData = 5;
 
     /// <summary>Writes a log with one transaction, which a server applies when it starts.</summary>
-    /// <param name="dataDirectory">The stopped server's.</param>
-    /// <param name="zxid">Beyond all that the server has.</param>
-    /// <param name="path">A node.</param>
-    /// <param name="data">Its data after the transaction.</param>
-    /// <param name="version">Its version after the transaction, whatever it was before.</param>
+    /// <param name="dataDirectory">The data directory of a stopped server.</param>
+    /// <param name="zxid">A zxid higher than any that the server has.</param>
+    /// <param name="path">The path of an existing znode.</param>
+    /// <param name="data">The znode's new data.</param>
+    /// <param name="version">The znode's new version, regardless of its current one.</param>
     internal static async Task WriteSetDataAsync(string dataDirectory, long zxid, string path, byte[] data, int version)
     {
         using var entry = new MemoryStream();
@@ -34,7 +36,7 @@ internal static class TransactionLog
         Write(entry, 0L);
         Write(entry, 0);
         Write(entry, zxid);
-        // The same on all members of an ensemble, which compare digests of what they have.
+        // Use a fixed time, so that all servers of an ensemble compute the same data digest.
         Write(entry, s_time.ToUnixTimeMilliseconds());
         Write(entry, type);
     }

@@ -4,8 +4,8 @@ using LockService.ZooKeeper;
 namespace LockService.Testing;
 
 /// <summary>
-/// Three real servers with a leader among them. Members are stopped, frozen and started one by one by their own methods; the
-/// membership itself can be changed by the user <see cref="Super"/>.
+/// A three-server Apache ZooKeeper ensemble. Use <see cref="Servers"/> to stop, freeze or start individual servers, and authenticate as
+/// <see cref="Super"/> to reconfigure it.
 /// </summary>
 public sealed class ZooKeeperEnsemble : IAsyncDisposable
 {
@@ -13,20 +13,21 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
 
     private ZooKeeperEnsemble(IReadOnlyList<ZooKeeperServer> servers) => Servers = servers;
 
-    /// <summary>The user whom no access control list binds.</summary>
+    /// <summary>The superuser, which bypasses ACLs.</summary>
     public static UserPassword Super { get; } = new("super", "super-secret");
 
     /// <summary>The members.</summary>
     public IReadOnlyList<ZooKeeperServer> Servers { get; }
 
-    /// <summary>Where clients connect to, without a chroot.</summary>
+    /// <summary>The connect string, without a chroot.</summary>
     public string ConnectString => string.Join(',', Servers.Select(server => server.ConnectString));
 
     /// <summary>Starts three new, empty servers and waits until all of them serve.</summary>
-    /// <param name="options">Settings beyond what an ensemble needs. Default: none.</param>
+    /// <param name="options">Additional server settings. Default: none.</param>
     /// <param name="route">
-    /// Where a member reaches a port of another one: given the two members' numbers, from 0, and the port. Default: the port itself. The
-    /// membership of an ensemble with routes cannot be changed, since its members would tell each other theirs.
+    /// Routes traffic between servers through proxies. Given the zero-based indexes of the source and target and the target's port, it
+    /// returns the port to connect to. Default: direct connections. Reconfiguration is disabled with routes, because each server has a
+    /// different configuration.
     /// </param>
     public static async Task<ZooKeeperEnsemble> StartNewAsync(
         ZooKeeperServerOptions? options = null,
@@ -43,7 +44,7 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
             }
             catch (InvalidOperationException e) when (attempt < 3 && e.Message.Contains("Address already in use", StringComparison.Ordinal))
             {
-                // Somebody else took one of the nine ports since it was found free.
+                // Another process took one of the ports after it was chosen. Retry with new ports.
                 await ensemble.DisposeAsync();
             }
             catch
@@ -54,13 +55,13 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
         }
     }
 
-    /// <summary>The leader.</summary>
+    /// <summary>Waits until there is a leader, and returns it.</summary>
     public async Task<ZooKeeperServer> LeaderAsync() => (await WithModeAsync("leader", 1))[0];
 
-    /// <summary>The other two.</summary>
+    /// <summary>Waits until there are two followers, and returns them.</summary>
     public Task<IReadOnlyList<ZooKeeperServer>> FollowersAsync() => WithModeAsync("follower", Members - 1);
 
-    /// <summary>The member that a client is connected to.</summary>
+    /// <summary>The server that a client is connected to.</summary>
     public ZooKeeperServer ServerOf(ZooKeeperClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -68,7 +69,7 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
         return Servers.Single(server => server.Port == port);
     }
 
-    /// <summary>Thaws what is frozen, starts what is stopped, and waits until all members serve.</summary>
+    /// <summary>Resumes frozen servers, starts stopped ones, and waits until the ensemble has a leader and two followers.</summary>
     public async Task RestoreAsync()
     {
         await Task.WhenAll(Servers.Where(server => server.IsFrozen).Select(server => server.ThawAsync()));

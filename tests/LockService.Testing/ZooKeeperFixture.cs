@@ -3,12 +3,10 @@ using Xunit;
 
 namespace LockService.Testing;
 
-/// <summary>
-/// One ZooKeeper for all tests of a class. Each test works below a chroot of its own. A test that stops the server needs one for itself.
-/// </summary>
+/// <summary>One server for all tests of a class, each of which works under its own chroot. Tests must not stop this server.</summary>
 public class ZooKeeperFixture : IAsyncLifetime
 {
-    /// <summary>Of all fixtures, since they may share a server.</summary>
+    /// <summary>Numbers the chroots. Static, because fixtures may share a server.</summary>
     private static int s_roots;
 
     /// <summary>The server, running since before the first test.</summary>
@@ -23,8 +21,8 @@ public class ZooKeeperFixture : IAsyncLifetime
     /// <summary>Starts the server.</summary>
     protected virtual Task<TestServer> StartAsync() => TestServer.ShareAnyAsync();
 
-    /// <summary>Creates a node for one test alone.</summary>
-    /// <returns>Its path, for the end of a connect string.</returns>
+    /// <summary>Creates a root znode for one test.</summary>
+    /// <returns>The znode's path, for use as a chroot.</returns>
     public async Task<string> NewRootAsync()
     {
         string root = $"/test-{Interlocked.Increment(ref s_roots)}";
@@ -33,11 +31,11 @@ public class ZooKeeperFixture : IAsyncLifetime
         return root;
     }
 
-    /// <summary>A network between clients and the server that fails on demand.</summary>
+    /// <summary>Creates a fault-injecting proxy in front of the server.</summary>
     public ZooKeeperProxy NewProxy() => new(Server.Port);
 
     /// <summary>Options for clients of one test, with a new chroot.</summary>
-    /// <param name="via">Proxies that the clients see as their servers; without any they connect directly.</param>
+    /// <param name="via">The proxies to list as servers. Without any, clients connect directly.</param>
     public async Task<ZooKeeperOptions> NewOptionsAsync(params ZooKeeperProxy[] via)
     {
         string servers = via.Length == 0 ? Server.ConnectString : string.Join(',', via.Select(proxy => proxy.ConnectString));
@@ -45,7 +43,7 @@ public class ZooKeeperFixture : IAsyncLifetime
     }
 }
 
-/// <summary>As <see cref="ZooKeeperFixture"/>, and always Apache ZooKeeper: for tests of what a client and servers say to each other.</summary>
+/// <summary>A <see cref="ZooKeeperFixture"/> that always uses Apache ZooKeeper, for tests of protocol compatibility.</summary>
 public sealed class ApacheFixture : ZooKeeperFixture
 {
     /// <inheritdoc/>

@@ -5,8 +5,8 @@ using LockService.ZooKeeper;
 namespace LockService.Testing;
 
 /// <summary>
-/// A network between clients and a server that fails on demand, and knows frames: it can lose exactly the reply to a certain request.
-/// Clients reconnect through it as often as they like. Faults named "next" strike once; the task they return completes when they have.
+/// A fault-injecting TCP proxy that parses ZooKeeper frames, so that it can, for example, drop the reply to one specific request. A method
+/// that targets the next request triggers once, and its task completes when it has triggered.
 /// </summary>
 public sealed class ZooKeeperProxy : IDisposable
 {
@@ -26,8 +26,8 @@ public sealed class ZooKeeperProxy : IDisposable
     private volatile int _coalesced;
     private volatile int _targetPort;
 
-    /// <summary>Starts to listen on a port of its own.</summary>
-    /// <param name="targetPort">The port of the server behind it; nobody need listen there yet.</param>
+    /// <summary>Starts listening on a free port.</summary>
+    /// <param name="targetPort">The port to forward to. It need not be open yet.</param>
     public ZooKeeperProxy(int targetPort)
     {
         _targetPort = targetPort;
@@ -36,16 +36,16 @@ public sealed class ZooKeeperProxy : IDisposable
         new Thread(Accept) { IsBackground = true, Name = "proxy-accept" }.Start();
     }
 
-    /// <summary>The proxy as a server of a connect string; a chroot may follow.</summary>
+    /// <summary>The proxy's <c>host:port</c>, for use in a connect string.</summary>
     public string ConnectString => $"127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
-    /// <summary>Number of connections that clients have made, refused ones included.</summary>
+    /// <summary>The number of connections accepted, including those closed by <see cref="Refuse"/>.</summary>
     public int Accepted => Volatile.Read(ref _accepted);
 
     /// <summary>The highest zxid among the replies to ordinary requests, lost ones included.</summary>
     public long HighestReplyZxid => Interlocked.Read(ref _highestReplyZxid);
 
-    /// <summary>All requests so far, in the order they came.</summary>
+    /// <summary>All requests received so far, in order.</summary>
     public IReadOnlyList<ProxiedRequest> Requests
     {
         get
@@ -57,7 +57,7 @@ public sealed class ZooKeeperProxy : IDisposable
         }
     }
 
-    /// <summary>The first frames of all connections so far.</summary>
+    /// <summary>All connect requests received so far, in order.</summary>
     public IReadOnlyList<ProxiedConnect> Connects
     {
         get
@@ -73,26 +73,28 @@ public sealed class ZooKeeperProxy : IDisposable
 
     internal int Coalesced => _coalesced;
 
-    /// <summary>Lets the next such request reach the server, swallows its reply, and cuts the connection.</summary>
+    /// <summary>Forwards the next matching request, and closes the connection instead of delivering its reply.</summary>
     public Task DropNextReply(RequestKind kind = RequestKind.Any) => Add(ProxyFaultKind.DropReply, kind);
 
-    /// <summary>As <see cref="DropNextReply(RequestKind)"/>, for the next request that the condition chooses.</summary>
+    /// <summary>Like <see cref="DropNextReply(RequestKind)"/>, for the next request that matches the predicate.</summary>
     public Task DropNextReply(Func<ProxiedRequest, bool> of) => Add(new ProxyFault(ProxyFaultKind.DropReply, of));
 
-    /// <summary>Swallows the reply to the next such request and nothing else: pings are still answered.</summary>
+    /// <summary>Discards the reply to the next matching request. The connection stays open, and pings still succeed.</summary>
     public Task SwallowNextReply(RequestKind kind = RequestKind.Any) => Add(ProxyFaultKind.SwallowReply, kind);
 
-    /// <summary>Cuts the connection on which the next such request comes; the request reaches nobody.</summary>
+    /// <summary>Closes the connection instead of forwarding the next matching request.</summary>
     public Task CutBeforeForwarding(RequestKind kind = RequestKind.Any) => Add(ProxyFaultKind.CutBeforeForwarding, kind);
 
-    /// <summary>Passes half of the next such reply on, then resets the connection.</summary>
+    /// <summary>Delivers half of the reply to the next matching request, and then resets the connection.</summary>
     public Task ResetInMidReply(RequestKind kind = RequestKind.Any) => Add(ProxyFaultKind.ResetInMidReply, kind);
 
-    /// <summary>Changes the next such reply: a function of the frame without its length.</summary>
+    /// <summary>
+    /// Modifies the reply to the next matching request. <paramref name="rewrite"/> receives the frame without its length prefix.
+    /// </summary>
     public Task RewriteNextReply(Func<byte[], byte[]> rewrite, RequestKind kind = RequestKind.Any) =>
         Add(new ProxyFault(ProxyFaultKind.RewriteReply, Matching(kind), rewrite));
 
-    /// <summary>Changes the answer to the next connection's first frame: a function of the frame without its length.</summary>
+    /// <summary>Modifies the next connect response. <paramref name="rewrite"/> receives the frame without its length prefix.</summary>
     public Task RewriteNextConnectResponse(Func<byte[], byte[]> rewrite)
     {
         lock (_gate)
@@ -103,12 +105,12 @@ public sealed class ZooKeeperProxy : IDisposable
         }
     }
 
-    /// <summary>Cuts all connections, in good order or with a reset.</summary>
+    /// <summary>Closes all connections, gracefully or with a TCP reset.</summary>
     public void Cut(bool reset = false) => Array.ForEach(Connections(), connection => connection.Cut(reset));
 
     /// <summary>
-    /// Cuts all connections and waits until the client has noticed, so that a request made afterwards waits for the next connection
-    /// instead of being lost on its way into the old one.
+    /// Closes all connections and waits until the client has noticed. A later request is then queued for the next connection instead of
+    /// being lost on the old one.
     /// </summary>
     public async Task CutAsync(ZooKeeperClient client, bool reset = false)
     {
@@ -119,7 +121,7 @@ public sealed class ZooKeeperProxy : IDisposable
         await Eventually.CompletesAsync("the client notices the cut", noticed);
     }
 
-    /// <summary>Becomes a black hole: connections stay, and are still accepted, but nothing arrives.</summary>
+    /// <summary>Turns the proxy into a black hole: connections stay open and new ones are accepted, but no data is delivered.</summary>
     public void Stall(ProxyDirections directions = ProxyDirections.Both)
     {
         if (directions.HasFlag(ProxyDirections.ToServer))
@@ -133,32 +135,32 @@ public sealed class ZooKeeperProxy : IDisposable
         }
     }
 
-    /// <summary>Delivers what was held back, and everything that follows.</summary>
+    /// <summary>Ends a <see cref="Stall"/> and delivers the data that was held back.</summary>
     public void Resume()
     {
         _toServerOpen.Set();
         _toClientOpen.Set();
     }
 
-    /// <summary>Closes every new connection at once, without a byte, like a server that has too many of them.</summary>
+    /// <summary>Closes every new connection immediately, like a server that has reached <c>maxClientCnxns</c>.</summary>
     public void Refuse() => _refuses = true;
 
-    /// <summary>Ends <see cref="Refuse"/>.</summary>
+    /// <summary>Accepts connections again after <see cref="Refuse"/>.</summary>
     public void Admit() => _refuses = false;
 
-    /// <summary>From now on what comes goes to another server; connections that exist stay where they are.</summary>
+    /// <summary>Forwards new connections to another port. Existing connections are not affected.</summary>
     public void Retarget(int port) => _targetPort = port;
 
     /// <summary>Delivers everything to clients one byte at a time from now on.</summary>
     public void SliceBytes() => _slices = true;
 
-    /// <summary>Delivers that many replies together from now on, none before; 1 ends it.</summary>
+    /// <summary>Holds replies back and delivers them in groups of <paramref name="frames"/>. Pass 1 to turn this off.</summary>
     public void Coalesce(int frames) => _coalesced = frames;
 
-    /// <summary>Sends bytes that no server sent to all clients, between two frames.</summary>
+    /// <summary>Sends arbitrary bytes to all clients, between two frames.</summary>
     public void Inject(byte[] bytes) => Array.ForEach(Connections(), connection => connection.SendToClient(bytes));
 
-    /// <summary>Cuts everything and stops listening.</summary>
+    /// <summary>Closes all connections and stops listening.</summary>
     public void Dispose()
     {
         _listener.Dispose();
@@ -184,7 +186,7 @@ public sealed class ZooKeeperProxy : IDisposable
         }
     }
 
-    /// <returns>The fault that strikes this request, if one does.</returns>
+    /// <returns>The fault that this request triggers, or null.</returns>
     internal ProxyFault? Record(ProxiedRequest request)
     {
         lock (_gate)
@@ -269,7 +271,7 @@ public sealed class ZooKeeperProxy : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
-            // The proxy was disposed of; a listener that has stopped says so with the last of these.
+            // The listener was stopped. Depending on timing, accept then throws any of these exceptions.
         }
     }
 }

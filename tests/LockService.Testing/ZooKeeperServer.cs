@@ -7,15 +7,15 @@ using LockService.Testing.Histories;
 namespace LockService.Testing;
 
 /// <summary>
-/// A real ZooKeeper, alone or a member of a <see cref="ZooKeeperEnsemble"/>, in a process of its own, with its own port and data directory. It ends with the test process, however
-/// that ends: a shell watches over the server and kills it when the pipe from the test process closes.
+/// An Apache ZooKeeper server in a child process, standalone or part of a <see cref="ZooKeeperEnsemble"/>, with its own port and data
+/// directory. A watchdog shell kills it when the pipe from the test process closes, so that a crashed test run leaves no server behind.
 /// </summary>
 public sealed class ZooKeeperServer : TestServer
 {
     /// <summary>
-    /// Prints the server's process id, then waits for an order: "keep" stops the server and leaves its data; anything else, such as
-    /// the end of the pipe when the test process dies, stops it and removes the directory. What the server prints goes through a pipe, so
-    /// that it can still say so when it may not write to files.
+    /// The watchdog script starts the server, prints its process id, and reads one line. On "keep" it kills the server and keeps its data.
+    /// On anything else, including end of input, it also deletes the directory. The server's output goes through a FIFO, so that it is
+    /// still logged when a test makes the server's file writes fail.
     /// </summary>
     private const string Watchdog = """
         directory=$1; shift
@@ -28,6 +28,11 @@ public sealed class ZooKeeperServer : TestServer
         wait 2>/dev/null
         [ "$order" = keep ] || rm -rf "$directory"
         """;
+
+    private static readonly TimeSpan s_commandTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>For commands that the caller repeats until it gets the expected response.</summary>
+    private static readonly TimeSpan s_pollTimeout = TimeSpan.FromMilliseconds(300);
 
     private readonly string _directory;
     private Process? _watchdog;
@@ -44,36 +49,36 @@ public sealed class ZooKeeperServer : TestServer
     /// <inheritdoc/>
     public override int Port { get; }
 
-    /// <summary>The TLS port, if the options ask for one.</summary>
+    /// <summary>The TLS port, which is open only if <see cref="ZooKeeperServerOptions.Authority"/> is set.</summary>
     public int SecurePort { get; }
 
-    /// <summary>Whether the process was started and not ended since.</summary>
+    /// <summary>Whether the server was started and has not been stopped by the test.</summary>
     public bool IsRunning => _watchdog is not null;
 
-    /// <summary>Whether the process has ended by itself since it was started.</summary>
+    /// <summary>Whether the process has exited on its own since it was started.</summary>
     public bool HasEnded => _watchdog is not null && !ProcessExists();
 
-    /// <summary>Whether it is stopped by <see cref="FreezeAsync"/>.</summary>
+    /// <summary>Whether the process is suspended by <see cref="FreezeAsync"/>.</summary>
     public bool IsFrozen { get; private set; }
 
-    /// <summary>Raised before the process is ended, with false, and when it listens again, with true.</summary>
+    /// <summary>Raised with false just before the server is stopped, and with true once it is listening again.</summary>
     public event Action<bool>? Serves;
 
-    /// <summary>Variables of the process's environment from its next start on, such as <c>LD_PRELOAD=...</c>. Default: none beyond the test's own.</summary>
+    /// <summary>Additional environment variables as <c>NAME=value</c>, applied at the next start.</summary>
     public IReadOnlyList<string> Environment { get; set; } = [];
 
-    /// <summary>How it is run. Of a change only what concerns the JVM counts, from its next start on.</summary>
+    /// <summary>The server's settings. After the first start, only changes to JVM settings have an effect, at the next start.</summary>
     public ZooKeeperServerOptions Options { get; set; }
 
-    /// <summary>The server's own process id, of its last start.</summary>
+    /// <summary>The process id of the most recently started JVM.</summary>
     public int ProcessId => _processId;
 
     private string LogFile => Path.Combine(_directory, "log");
 
-    /// <summary>Its <c>dataDir</c>.</summary>
+    /// <summary>The server's <c>dataDir</c>.</summary>
     public string DataDirectory => Path.Combine(_directory, "data");
 
-    /// <summary>Starts a new, empty server and waits until it answers.</summary>
+    /// <summary>Starts a new, empty server and waits until it is serving.</summary>
     public static async Task<ZooKeeperServer> StartNewAsync(ZooKeeperServerOptions? options = null)
     {
         for (int attempt = 1; ; attempt++)
@@ -86,7 +91,7 @@ public sealed class ZooKeeperServer : TestServer
             }
             catch (InvalidOperationException e) when (attempt < 5 && e.Message.Contains("Address already in use", StringComparison.Ordinal))
             {
-                // Somebody else took the port since it was found free.
+                // Another process took the port after it was chosen. Retry with a new port.
                 await server.DisposeAsync();
             }
             catch
@@ -97,8 +102,8 @@ public sealed class ZooKeeperServer : TestServer
         }
     }
 
-    /// <summary>Starts the stopped server again, on the same port and data, and waits until it answers.</summary>
-    /// <exception cref="InvalidOperationException">It does not come up; the message ends with the tail of its log.</exception>
+    /// <summary>Starts the stopped server with the same port and data, and waits until it is serving.</summary>
+    /// <exception cref="InvalidOperationException">The server did not start. The message ends with the tail of its log.</exception>
     public override async Task StartAsync()
     {
         try
@@ -113,8 +118,8 @@ public sealed class ZooKeeperServer : TestServer
     }
 
     /// <summary>
-    /// Like <see cref="StartAsync"/>, but only waits until the server listens: without a quorum, for one, it will not answer soon. Whether the
-    /// process has ended instead, <see cref="HasEnded"/> tells.
+    /// Like <see cref="StartAsync"/>, but waits only until the server listens or exits (see <see cref="HasEnded"/>). Use it if the server
+    /// cannot serve yet, for example without a quorum.
     /// </summary>
     public async Task LaunchAsync()
     {
@@ -122,7 +127,7 @@ public sealed class ZooKeeperServer : TestServer
         ZooKeeperServerOptions options = await Options.WithSecurityAsync(_directory, SecurePort);
         if (!File.Exists(config))
         {
-            // Once only: an ensemble that can be changed while it runs keeps its own changes there.
+            // Write the file only once, because dynamic reconfiguration stores its changes there.
             await File.WriteAllLinesAsync(config, options.ConfigLines(Port, DataDirectory));
             options.CopySnapshots(DataDirectory);
         }
@@ -137,12 +142,12 @@ public sealed class ZooKeeperServer : TestServer
         }
     }
 
-    /// <summary>Kills the server like a crash would; data and port are kept for <see cref="StartAsync"/>.</summary>
+    /// <summary>Kills the server with SIGKILL. The data and port are kept for <see cref="StartAsync"/>.</summary>
     public override Task StopAsync() => EndAsync("keep");
 
-    /// <summary>Changes a line of <c>zoo.cfg</c>, which the next start reads.</summary>
+    /// <summary>Changes a setting in <c>zoo.cfg</c>. It takes effect at the next start.</summary>
     /// <param name="key">The setting, such as <c>maxClientCnxns</c>.</param>
-    /// <param name="value">Its value from then on.</param>
+    /// <param name="value">The new value.</param>
     public async Task ConfigureAsync(string key, string value)
     {
         string config = Path.Combine(_directory, "zoo.cfg");
@@ -150,21 +155,24 @@ public sealed class ZooKeeperServer : TestServer
         await File.WriteAllLinesAsync(config, [.. others, $"{key}={value}"]);
     }
 
-    /// <summary>
-    /// Kills the server and starts it again with a node that looks as if its data had been set until it had this version.
-    /// </summary>
-    public Task RestartWithVersionAsync(string path, byte[] data, int version) =>
-        RestartWithAsync(zxid => TransactionLog.WriteSetDataAsync(DataDirectory, zxid, path, data, version));
+    /// <summary>Kills the server and restarts it with existing znodes set to the given data and versions, which could take years to reach.</summary>
+    public Task RestartWithVersionsAsync(params IEnumerable<(string Path, byte[] Data, int Version)> znodes) =>
+        RestartWithAsync(async zxid =>
+        {
+            foreach ((string path, byte[] data, int version) in znodes)
+            {
+                await TransactionLog.WriteSetDataAsync(DataDirectory, zxid++, path, data, version);
+            }
+        });
 
     /// <summary>
-    /// Kills the server and starts it from a snapshot that was begun at a transaction and read the nodes after the last one, as it may happen to one that
-    /// is written while transactions go on. The server then repeats what came after its beginning. Its options must not have the beginning written
-    /// into snapshots (<c>zookeeper.serializeLastProcessedZxid.enabled</c>).
+    /// Restarts the server from a fuzzy snapshot, which is labelled with an earlier zxid but already contains all later changes. The server
+    /// then replays the log from that zxid over the newer state. Requires <c>zookeeper.serializeLastProcessedZxid.enabled=false</c>.
     /// </summary>
-    /// <param name="zxid">The last transaction before the snapshot was begun.</param>
+    /// <param name="zxid">The zxid at which the snapshot claims to have begun.</param>
     public async Task RestartFromSnapshotBegunAtAsync(long zxid)
     {
-        // Whoever starts writes one of all that it has.
+        // A starting server writes a snapshot of its current state.
         await RestartAsync();
         await StopAsync();
         string[] files =
@@ -178,40 +186,40 @@ public sealed class ZooKeeperServer : TestServer
         await StartAsync();
     }
 
-    /// <summary>Stops the process without ending it: connections stay open and nothing is answered.</summary>
+    /// <summary>Suspends the process with SIGSTOP. Its connections stay open but get no replies.</summary>
     public async Task FreezeAsync()
     {
         await SignalAsync("STOP");
         IsFrozen = true;
     }
 
-    /// <summary>Lets a frozen server go on.</summary>
+    /// <summary>Resumes a suspended process with SIGCONT.</summary>
     public async Task ThawAsync()
     {
         await SignalAsync("CONT");
         IsFrozen = false;
     }
 
-    /// <summary>What the server says it is: "leader", "follower" or "standalone"; null while it does not serve.</summary>
+    /// <summary>Returns the server's mode ("leader", "follower" or "standalone"), or null while it is not serving.</summary>
     public async Task<string?> ModeAsync()
     {
         const string prefix = "Mode: ";
-        string answer = await TryAskAsync("srvr");
+        string answer = await TryAskAsync("srvr", s_pollTimeout);
         return answer.Split('\n').FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..].Trim();
     }
 
     /// <summary>Sends a four-letter command.</summary>
-    /// <returns>The answer, empty if the server closed the connection without one.</returns>
-    /// <exception cref="OperationCanceledException">No answer within 10 s.</exception>
-    public Task<string> AskAsync(string command) => AskAsync(command, TimeSpan.FromSeconds(10));
+    /// <returns>The response, or empty if the server closed the connection without one.</returns>
+    /// <exception cref="OperationCanceledException">There was no response within 10 s.</exception>
+    public Task<string> AskAsync(string command) => AskAsync(command, s_commandTimeout);
 
-    /// <summary>All transactions since the server was new, in their order, as it has logged them until now.</summary>
+    /// <summary>Reads all transactions in the server's log files, in zxid order.</summary>
     public IReadOnlyList<LoggedTransaction> ReadTransactions() => LoggedTransaction.ReadAll(DataDirectory);
 
-    /// <summary>The files with these transactions; each is named for its first one.</summary>
+    /// <summary>The paths of the transaction log files. Each is named after its first zxid.</summary>
     public IReadOnlyList<string> TransactionLogs() => Directory.GetFiles(Path.Combine(DataDirectory, "version-2"), "log.*");
 
-    /// <summary>The last transaction in each snapshot that the server has written.</summary>
+    /// <summary>The zxids of the server's snapshot files.</summary>
     public IReadOnlyList<long> Snapshots() =>
         [
             .. Directory
@@ -219,18 +227,18 @@ public sealed class ZooKeeperServer : TestServer
                 .Select(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16)),
         ];
 
-    /// <summary>Its version, as in "3.8.0"; "unknown" if it does not tell.</summary>
+    /// <summary>Returns the server's version, such as "3.8.0", or "unknown" if it does not respond.</summary>
     public async Task<string> VersionAsync()
     {
         const string prefix = "Zookeeper version: ";
-        string answer = await TryAskAsync("srvr");
+        string answer = await TryAskAsync("srvr", s_commandTimeout);
         return answer.StartsWith(prefix, StringComparison.Ordinal) ? answer[prefix.Length..].Split('-', ',', '\n')[0] : "unknown";
     }
 
     /// <summary>The last lines of the server's log.</summary>
     public string LogTail() => string.Join('\n', Log.TakeLast(40).DefaultIfEmpty("(no log)"));
 
-    /// <summary>All lines of the server's log, over its restarts.</summary>
+    /// <summary>The server's complete log, across restarts.</summary>
     public IEnumerable<string> Log => File.Exists(LogFile) ? File.ReadLines(LogFile) : [];
 
     /// <summary>Kills the server and removes its directory.</summary>
@@ -257,7 +265,9 @@ public sealed class ZooKeeperServer : TestServer
         }
     }
 
-    /// <summary>The shell keeps what is left of an ended process, its entry in the table, until it is told to stop it.</summary>
+    /// <summary>
+    /// Checks <c>/proc</c>, and treats a zombie as exited: the watchdog shell reaps the process only when the test stops the server.
+    /// </summary>
     private bool ProcessExists()
     {
         try
@@ -292,16 +302,19 @@ public sealed class ZooKeeperServer : TestServer
             throw new InvalidOperationException("the process has ended");
         }
 
-        return (await TryAskAsync("srvr")).Contains("Zookeeper version", StringComparison.Ordinal);
+        return (await TryAskAsync("srvr", s_pollTimeout)).Contains("Zookeeper version", StringComparison.Ordinal);
     }
 
-    /// <summary>Now and then a server that is just starting accepts a command and never answers: ask again soon.</summary>
-    /// <returns>The answer, empty if none came soon.</returns>
-    private async Task<string> TryAskAsync(string command)
+    /// <summary>
+    /// Sends a four-letter command and ignores failures. A starting server sometimes accepts a command and never responds, so callers poll
+    /// with a short timeout.
+    /// </summary>
+    /// <returns>The response, or empty on a timeout or error.</returns>
+    private async Task<string> TryAskAsync(string command, TimeSpan timeout)
     {
         try
         {
-            return await AskAsync(command, TimeSpan.FromMilliseconds(300));
+            return await AskAsync(command, timeout);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
         {
@@ -327,7 +340,7 @@ public sealed class ZooKeeperServer : TestServer
             prefix.Length..
         ];
         await StopAsync();
-        // Beyond what sessions that ended in between may have written.
+        // Skip ahead, past any transactions logged between the zxid query and the stop.
         await write(long.Parse(zxid, NumberStyles.HexNumber, CultureInfo.InvariantCulture) + 1_000);
         await StartAsync();
     }

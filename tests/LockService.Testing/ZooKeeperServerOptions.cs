@@ -1,36 +1,37 @@
 namespace LockService.Testing;
 
-/// <summary>How a <see cref="ZooKeeperServer"/> of a test is set up.</summary>
+/// <summary>The settings of a <see cref="ZooKeeperServer"/>.</summary>
 public sealed record ZooKeeperServerOptions
 {
     /// <summary>Length of a tick; sessions expire on ticks. Default 500 ms.</summary>
     public int TickTimeMs { get; init; } = 500;
 
-    /// <summary>Further lines of <c>zoo.cfg</c>, such as <c>maxClientCnxns=1</c>; they win over the lines written by default.</summary>
+    /// <summary>Additional <c>zoo.cfg</c> settings, such as <c>maxClientCnxns=1</c>. They override the defaults.</summary>
     public IReadOnlyDictionary<string, string> Config { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Further Java system properties, such as <c>znode.container.checkIntervalMs</c>.</summary>
     public IReadOnlyDictionary<string, string> SystemProperties { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Arguments of the JVM. Default: small, and quick to start rather than quick.</summary>
+    /// <summary>The JVM arguments. The default favours a small heap and fast start-up over throughput.</summary>
     public IReadOnlyList<string> JvmArguments { get; init; } = ["-Xms64m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
 
-    /// <summary>Makes the server listen on <see cref="ZooKeeperServer.SecurePort"/> too; both sides need a certificate from there. Default: none.</summary>
+    /// <summary>Enables mutual TLS on <see cref="ZooKeeperServer.SecurePort"/>, with certificates from this CA. Default: no TLS.</summary>
     public CertificateAuthority? Authority { get; init; }
 
-    /// <summary>Users and passwords of SASL DIGEST-MD5. Default: none, and the server does not have SASL.</summary>
+    /// <summary>The user names and passwords for SASL DIGEST-MD5. Default: none, which disables SASL.</summary>
     public IReadOnlyDictionary<string, string> SaslUsers { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// A directory whose jars come before this machine's ZooKeeper: those of another version. Default: that of <c>LOCKSERVICE_ZOOKEEPER_JARS</c>, if any.
+    /// A directory with the jars of another ZooKeeper version, which precede the system's on the class path. Default:
+    /// <c>LOCKSERVICE_ZOOKEEPER_JARS</c>, if set.
     /// </summary>
     public string? Jars { get; init; } =
         Environment.GetEnvironmentVariable("LOCKSERVICE_ZOOKEEPER_JARS") is { Length: > 0 } given ? given : null;
 
-    /// <summary>A directory of which a new server has a copy as its <c>version-2</c>. Default: none.</summary>
+    /// <summary>A directory of snapshots and logs that is copied into a new server's <c>version-2</c> directory. Default: none.</summary>
     public string? Snapshots { get; init; }
 
-    /// <summary>Copies what a server that has never run is to find.</summary>
+    /// <summary>Copies <see cref="Snapshots"/> into the data directory before the first start.</summary>
     internal void CopySnapshots(string dataDirectory)
     {
         if (Snapshots is not null)
@@ -40,7 +41,7 @@ public sealed record ZooKeeperServerOptions
         }
     }
 
-    /// <summary>The settings with what only the server's own place can tell: its files and its second port.</summary>
+    /// <summary>Writes the TLS and SASL files into the server's directory, and returns options that refer to them.</summary>
     internal async Task<ZooKeeperServerOptions> WithSecurityAsync(string directory, int securePort)
     {
         var config = new Dictionary<string, string>(Config);
@@ -93,9 +94,9 @@ public sealed record ZooKeeperServerOptions
         var properties = new Dictionary<string, string>
         {
             ["zookeeper.extendedTypesEnabled"] = "true",
-            // Killing the process loses nothing of the page cache, so that waiting for the disk would only slow the tests down.
+            // Killing the process does not lose the page cache, so fsync would only slow the tests down.
             ["zookeeper.forceSync"] = "no",
-            // Kilobytes; the default makes every log file 64 MiB large.
+            // In kilobytes. The default would preallocate 64 MiB for every log file.
             ["zookeeper.preAllocSize"] = "1024",
             ["org.slf4j.simpleLogger.showDateTime"] = "true",
             ["org.slf4j.simpleLogger.dateTimeFormat"] = "yyyy-MM-dd HH:mm:ss.SSS",
@@ -117,8 +118,8 @@ public sealed record ZooKeeperServerOptions
     }
 
     /// <summary>
-    /// Debian's <c>zookeeper.jar</c> names its dependencies in its manifest, except for a logger's back end and two parts of Netty
-    /// that only its TLS port needs.
+    /// Builds the class path. The manifest of Debian's <c>zookeeper.jar</c> lists its dependencies, except for a logging back end and two
+    /// Netty jars that TLS needs.
     /// </summary>
     private string ClassPath()
     {
@@ -130,7 +131,8 @@ public sealed record ZooKeeperServerOptions
             throw new FileNotFoundException($"{server} is missing: install Debian's packages libzookeeper-java and default-jre-headless.");
         }
 
-        // The generated records come first: a server's manifest names Debian's, and what it names comes right after it.
+        // zookeeper-jute must come first. Otherwise the server jar's manifest would pull in Debian's version of it ahead of the matching
+        // one.
         string[] others = Jars is not null
             ? [.. Directory.GetFiles(Jars, "zookeeper-jute*.jar").Concat(Directory.GetFiles(Jars, "*.jar")).Distinct()]
             : [];

@@ -3,8 +3,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class AccessTests(ApacheFixture zookeeper)
+public abstract class AccessTests(ZooKeeperFixture zookeeper)
 {
     private static readonly Acl[] s_readers =
     [
@@ -13,7 +12,7 @@ public sealed class AccessTests(ApacheFixture zookeeper)
     ];
 
     [Fact]
-    public async Task A_list_that_was_set_reads_back_with_its_version_and_binds()
+    public async Task SetAcl_stores_the_ACL_increments_its_version_and_is_enforced()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -29,7 +28,7 @@ public sealed class AccessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_new_node_is_open_to_everybody()
+    public async Task New_znode_has_the_open_ACL()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -38,7 +37,7 @@ public sealed class AccessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_hash_of_somebodys_password_is_hidden_from_readers()
+    public async Task GetAcl_masks_digest_hashes_without_admin_permission()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n", acl: [new Acl(Permissions.Read, "world", "anyone"), s_readers[1]]);
@@ -47,7 +46,7 @@ public sealed class AccessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_list_is_refused_for_its_node_its_version_its_content_and_its_author()
+    public async Task ACL_operations_reject_missing_znode_wrong_version_invalid_ACL_and_missing_permission()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -68,10 +67,16 @@ public sealed class AccessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_connection_without_credentials_is_known_by_its_address()
+    public async Task WhoAmI_without_credentials_returns_the_IP_identity()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
         Assert.Equal([new ClientIdentity("ip", "127.0.0.1")], await client.WhoAmIAsync());
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : AccessTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : AccessTests(zookeeper);
 }

@@ -3,18 +3,17 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class CancellationTests(ApacheFixture zookeeper)
+public abstract class CancellationTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
     public async Task A_request_cancelled_before_the_call_is_not_sent()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using var cancellation = new CancellationTokenSource();
-        await cancellation.CancelAsync();
+        using var cancellationToken = new CancellationTokenSource();
+        await cancellationToken.CancelAsync();
 
         RequestAbandonedException abandoned = await Assert.ThrowsAsync<RequestAbandonedException>(() =>
-            client.CreateAsync("/n", cancellation: cancellation.Token)
+            client.CreateAsync("/n", cancellationToken: cancellationToken.Token)
         );
 
         Assert.Equal(RequestOutcome.NotSent, abandoned.Outcome);
@@ -22,38 +21,38 @@ public sealed class CancellationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_request_cancelled_while_it_waits_to_be_sent_never_is()
+    public async Task Request_cancelled_while_queued_is_never_sent()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
         proxy.Refuse();
         await using var client = new ZooKeeperClient(options);
-        using var cancellation = new CancellationTokenSource();
-        Task<CreatedNode> waiting = client.CreateAsync("/n", cancellation: cancellation.Token);
+        using var cancellationToken = new CancellationTokenSource();
+        Task<CreatedNode> waiting = client.CreateAsync("/n", cancellationToken: cancellationToken.Token);
 
-        await cancellation.CancelAsync();
+        await cancellationToken.CancelAsync();
 
         RequestAbandonedException abandoned = await Assert.ThrowsAsync<RequestAbandonedException>(() => waiting);
         Assert.Equal(RequestOutcome.NotSent, abandoned.Outcome);
-        Assert.Equal(cancellation.Token, abandoned.CancellationToken);
+        Assert.Equal(cancellationToken.Token, abandoned.CancellationToken);
         proxy.Admit();
         Assert.Null(await client.ExistsAsync("/n"));
         Assert.DoesNotContain(proxy.Requests, request => request.Kind == RequestKind.Create2);
     }
 
     [Fact]
-    public async Task P13_A_request_cancelled_after_it_was_sent_is_unknown_and_the_next_reply_still_finds_its_request()
+    public async Task Request_cancelled_after_sending_has_unknown_outcome_and_later_replies_still_match()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.WhenConnectedAsync();
         proxy.Stall(ProxyDirections.ToClient);
-        using var cancellation = new CancellationTokenSource();
-        Task<CreatedNode> sent = client.CreateAsync("/n", cancellation: cancellation.Token);
-        await Eventually.TrueAsync("the request has left", () => proxy.Requests.Any(request => request.Kind == RequestKind.Create2));
+        using var cancellationToken = new CancellationTokenSource();
+        Task<CreatedNode> sent = client.CreateAsync("/n", cancellationToken: cancellationToken.Token);
+        await Eventually.TrueAsync("the request was sent", () => proxy.Requests.Any(request => request.Kind == RequestKind.Create2));
         Task<Stat?> next = client.ExistsAsync("/n");
 
-        await cancellation.CancelAsync();
+        await cancellationToken.CancelAsync();
 
         RequestAbandonedException abandoned = await Assert.ThrowsAsync<RequestAbandonedException>(() => sent);
         Assert.Equal(RequestOutcome.Unknown, abandoned.Outcome);
@@ -66,11 +65,11 @@ public sealed class CancellationTests(ApacheFixture zookeeper)
     public async Task A_cancellation_after_the_reply_changes_nothing()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        using var cancellation = new CancellationTokenSource();
-        Task<CreatedNode> done = client.CreateAsync("/n", cancellation: cancellation.Token);
+        using var cancellationToken = new CancellationTokenSource();
+        Task<CreatedNode> done = client.CreateAsync("/n", cancellationToken: cancellationToken.Token);
         await done;
 
-        await cancellation.CancelAsync();
+        await cancellationToken.CancelAsync();
 
         Assert.Equal("/n", (await done).Path);
     }
@@ -82,14 +81,20 @@ public sealed class CancellationTests(ApacheFixture zookeeper)
         await client.WhenConnectedAsync();
         for (int round = 0; round < 50; round++)
         {
-            using var cancellation = new CancellationTokenSource();
-            Task[] requests = [.. Enumerable.Range(0, 50).Select(_ => client.ExistsAsync("/", cancellation.Token))];
+            using var cancellationToken = new CancellationTokenSource();
+            Task[] requests = [.. Enumerable.Range(0, 50).Select(_ => client.ExistsAsync("/", cancellationToken.Token))];
             await requests[round];
-            await cancellation.CancelAsync();
+            await cancellationToken.CancelAsync();
 
-            await Eventually.TrueAsync("all have an outcome", () => Array.TrueForAll(requests, request => request.IsCompleted));
+            await Eventually.TrueAsync("all requests have completed", () => Array.TrueForAll(requests, request => request.IsCompleted));
         }
 
         Assert.NotNull(await client.ExistsAsync("/"));
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : CancellationTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : CancellationTests(zookeeper);
 }

@@ -5,8 +5,9 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>S16: certificates and authorities are replaced on disk, and the session goes on with the new ones.</summary>
+/// <summary>Certificate files are replaced on disk, and the session continues with the new certificates.</summary>
 [Collection(SecureZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-certificates-").FullName;
@@ -35,7 +36,7 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     }
 
     [Fact]
-    public async Task S16_A_session_goes_on_with_the_authority_and_the_certificate_that_replaced_its_own()
+    public async Task Session_survives_rotation_of_the_CA_and_client_certificate()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         int port = ConnectString.Parse(proxy.ConnectString).Servers[0].Port;
@@ -58,13 +59,13 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         await File.WriteAllTextAsync(AuthorityFile, _new.Certificate.ExportCertificatePem());
         await proxy.CutAsync(client);
 
-        Assert.NotNull(await Eventually.CompletesAsync("the session goes on", client.ExistsAsync("/")));
+        Assert.NotNull(await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync("/")));
         Assert.Equal(session, client.SessionId);
         Assert.Equal((1, 1), (before.Established, after.Established));
     }
 
     [Fact]
-    public async Task S16_Files_that_do_not_fit_each_other_yet_fail_attempts_and_not_the_session()
+    public async Task Mismatched_certificate_and_key_fail_connection_attempts_but_not_the_session()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 server = _old.IssueServer();
@@ -87,12 +88,12 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         await Eventually.TrueAsync("the file is named", () => client.Status.Failure?.Contains(KeyFile, StringComparison.Ordinal) ?? false);
         CertificateAuthority.WritePem(second, CertificateFile, KeyFile);
 
-        Assert.NotNull(await Eventually.CompletesAsync("the session goes on", client.ExistsAsync("/")));
+        Assert.NotNull(await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync("/")));
         Assert.Equal(session, client.SessionId);
     }
 
     [Fact]
-    public async Task A_file_with_certificate_key_and_intermediate_ones_is_enough()
+    public async Task One_PEM_file_can_hold_the_certificate_its_key_and_intermediates()
     {
         using X509Certificate2 own = zookeeper.Authority.IssueClient("from file");
         CertificateAuthority.WritePem(own, CertificateFile, KeyFile);
@@ -110,7 +111,7 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     }
 
     [Fact]
-    public async Task A_check_names_the_file_that_cannot_be_used()
+    public async Task CheckFiles_names_the_invalid_file()
     {
         using X509Certificate2 own = _old.IssueClient("own");
         using X509Certificate2 foreign = _old.IssueClient("foreign");
@@ -128,7 +129,7 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     }
 
     [Fact]
-    public void Settings_that_contradict_each_other_are_refused()
+    public void Conflicting_TLS_options_are_rejected()
     {
         IsRefused(new TlsOptions { AuthorityFile = AuthorityFile, CertificateAuthorities = [_old.Certificate] });
         IsRefused(new TlsOptions { ClientCertificateFile = CertificateFile, ClientCertificate = zookeeper.Client });

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Every operation, kind of node, error and kind of watch, on whatever the derived class connects to.</summary>
+/// <summary>Tests every operation, create mode, error and watch type against the server that the derived class provides.</summary>
 public abstract class ConformanceTests
 {
     private readonly string _root = $"/{Guid.NewGuid():N}";
@@ -25,7 +25,7 @@ public abstract class ConformanceTests
     [InlineData(CreateMode.PersistentWithTtl, true)]
     [InlineData(CreateMode.PersistentSequentialWithTtl, false)]
     [InlineData(CreateMode.PersistentSequentialWithTtl, true)]
-    public async Task A_node_of_every_kind_is_created_alone_and_in_a_transaction(CreateMode mode, bool inTransaction)
+    public async Task Every_create_mode_works_alone_and_in_a_transaction(CreateMode mode, bool inTransaction)
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
         bool sequential =
@@ -45,7 +45,7 @@ public abstract class ConformanceTests
     }
 
     [Fact]
-    public async Task Every_operation_does_what_it_says()
+    public async Task Every_operation_returns_the_expected_result()
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
         string node = $"{_root}/n";
@@ -88,7 +88,7 @@ public abstract class ConformanceTests
     }
 
     [Fact]
-    public async Task Every_refusal_has_its_code_and_the_connection_stays()
+    public async Task Rejected_requests_report_their_error_code_and_keep_the_connection()
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
         string node = $"{_root}/n";
@@ -117,7 +117,7 @@ public abstract class ConformanceTests
     }
 
     [Fact]
-    public async Task Every_kind_of_watch_reports_and_can_be_removed()
+    public async Task Every_watch_type_fires_and_can_be_removed()
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
         string[] nodes = [.. Enumerable.Range(0, 6).Select(i => $"{_root}/n{i}")];
@@ -159,7 +159,7 @@ public abstract class ConformanceTests
         }
     }
 
-    /// <summary>A connected client, and a new node for the test.</summary>
+    /// <summary>Connects a client and creates the test's root znode.</summary>
     protected static async Task<ZooKeeperClient> OpenAsync(string root, ZooKeeperOptions options)
     {
         var client = new ZooKeeperClient(options);
@@ -173,31 +173,35 @@ public abstract class ConformanceTests
         Assert.Equal(expected, (await Eventually.CompletesAsync($"{watch.Path} reports {expected}", watch.Changed)).Type);
 }
 
-/// <summary>One server, in clear.</summary>
+/// <summary>Runs against a standalone Apache ZooKeeper server, without TLS.</summary>
 [Collection(SharedZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class StandaloneConformanceTests(ApacheFixture zookeeper) : ConformanceTests
 {
     private protected override async Task<ZooKeeperClient> OpenAsync(string root) =>
         await OpenAsync(root, await zookeeper.NewOptionsAsync());
 }
 
-/// <summary>One server's own TLS port.</summary>
+/// <summary>Runs against the TLS port of a standalone Apache ZooKeeper server.</summary>
 [Collection(SecureZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class StandaloneTlsConformanceTests(SecureZooKeeperFixture zookeeper) : ConformanceTests
 {
     private protected override Task<ZooKeeperClient> OpenAsync(string root) => OpenAsync(root, zookeeper.SecureOptions());
 }
 
-/// <summary>Three servers, in clear.</summary>
+/// <summary>Runs against a three-server ensemble, without TLS.</summary>
 [Collection(SharedEnsemble.Name)]
+[Trait("Category", "Integration")]
 public sealed class EnsembleConformanceTests(EnsembleFixture fixture) : ConformanceTests
 {
     private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
         OpenAsync(root, new ZooKeeperOptions { Servers = ConnectString.Parse(fixture.Ensemble.ConnectString) });
 }
 
-/// <summary>Three servers, each behind TLS.</summary>
+/// <summary>Runs against a three-server ensemble with a TLS proxy in front of each server.</summary>
 [Collection(SharedEnsemble.Name)]
+[Trait("Category", "Integration")]
 public sealed class EnsembleTlsConformanceTests : ConformanceTests, IDisposable
 {
     private readonly CertificateAuthority _authority = new();

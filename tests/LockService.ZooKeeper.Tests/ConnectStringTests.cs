@@ -12,7 +12,7 @@ public sealed class ConnectStringTests
     [InlineData("a:1,b/x/y", "a:1,b:2181", "/x/y")]
     [InlineData("[::1]:5", "[::1]:5", "")]
     [InlineData("[::1]/x", "[::1]:2181", "/x")]
-    public void A_connect_string_has_servers_and_perhaps_a_chroot(string text, string servers, string chroot)
+    public void Parse_returns_the_servers_and_the_optional_chroot(string text, string servers, string chroot)
     {
         ConnectString parsed = ConnectString.Parse(text);
 
@@ -37,9 +37,9 @@ public sealed class ConnectStringTests
     [InlineData("[]:1")]
     [InlineData("a/x/")]
     [InlineData("a/x//y")]
-    public void A_text_that_is_none_is_refused(string text) => Assert.Throws<FormatException>(() => ConnectString.Parse(text));
+    public void Parse_rejects_an_invalid_connect_string(string text) => Assert.Throws<FormatException>(() => ConnectString.Parse(text));
 
     [Fact]
-    public void A_host_longer_than_any_name_can_be_is_refused() =>
+    public void Parse_rejects_a_host_name_over_the_DNS_length_limit() =>
         Assert.Throws<FormatException>(() => ConnectString.Parse(new string('a', 256)));
 }

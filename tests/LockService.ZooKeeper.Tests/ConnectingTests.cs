@@ -7,12 +7,13 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Servers that are not there, do not want us, or are not what we want.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class ConnectingTests(ApacheFixture zookeeper)
+/// <summary>Connecting to servers that are down, slow, read-only or drop connections.</summary>
+public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
 {
+    private ZooKeeperFixture Fixture => zookeeper;
+
     [Fact]
-    public async Task A_server_that_comes_up_late_is_found_and_gets_what_waited()
+    public async Task Client_connects_to_a_server_that_starts_late()
     {
         int port = FreePort.Next();
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{port}") });
@@ -22,7 +23,7 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
 
         using var listener = new TcpListener(IPAddress.Loopback, port);
         listener.Start();
-        using TcpClient accepted = await Eventually.CompletesAsync("the client comes back", listener.AcceptTcpClientAsync());
+        using TcpClient accepted = await Eventually.CompletesAsync("the client connects again", listener.AcceptTcpClientAsync());
 
         byte[] request = new byte[49];
         await accepted.GetStream().ReadExactlyAsync(request);
@@ -30,7 +31,7 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_only_server_is_tried_again_long_before_the_session_would_be_lost_on_one_silent_connection()
+    public async Task Silent_server_is_retried_well_within_the_session_timeout()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -41,19 +42,19 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
                 SessionTimeout = TimeSpan.FromSeconds(6),
             }
         );
-        using TcpClient silent = await Eventually.CompletesAsync("the client comes", listener.AcceptTcpClientAsync());
+        using TcpClient silent = await Eventually.CompletesAsync("the client connects", listener.AcceptTcpClientAsync());
 
         using TcpClient second = await Eventually.CompletesAsync(
-            "the client comes again",
+            "the client connects again",
             listener.AcceptTcpClientAsync(),
             TimeSpan.FromSeconds(5)
         );
     }
 
     [Fact]
-    public async Task A_server_that_needs_longer_than_its_share_of_the_session_timeout_for_every_answer_is_reached_all_the_same()
+    public async Task Attempt_timeout_grows_until_a_slow_server_can_complete_the_handshake()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
         using var end = new ManualResetEventSlim();
         for (int i = 0; i < 20; i++)
         {
@@ -65,45 +66,32 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
         }
 
         await using var client = new ZooKeeperClient(
-            await zookeeper.NewOptionsAsync(proxy) with
+            await Fixture.NewOptionsAsync(proxy) with
             {
                 SessionTimeout = TimeSpan.FromSeconds(3),
             }
         );
 
-        await Eventually.CompletesAsync("the client waits for the answer", client.WhenConnectedAsync());
+        await Eventually.CompletesAsync("the client connects despite the slow handshake", client.WhenConnectedAsync());
         Assert.True(proxy.Accepted > 3, $"{proxy.Accepted} attempts");
     }
 
     [Fact]
-    public async Task One_dead_server_of_two_delays_nothing_but_the_connection()
+    public async Task Client_skips_a_dead_server()
     {
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
+        ZooKeeperOptions options = await Fixture.NewOptionsAsync();
         string text = $"127.0.0.1:{FreePort.Next()},{options.Servers}";
         await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
 
         Assert.NotNull(await Eventually.CompletesAsync("the other server is used", client.ExistsAsync("/")));
     }
 
-    [Fact]
-    public async Task Addresses_that_swallow_packets_do_not_use_up_the_session_timeout()
-    {
-        using var first = new FullBacklog();
-        using var second = new FullBacklog();
-        using var third = new FullBacklog();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync() with { SessionTimeout = TimeSpan.FromSeconds(60) };
-        string text = $"127.0.0.1:{first.Port},127.0.0.1:{second.Port},127.0.0.1:{third.Port},{options.Servers}";
-        await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
-
-        await Eventually.CompletesAsync("the living server is found", client.WhenConnectedAsync(), TimeSpan.FromSeconds(10));
-    }
-
     [Theory]
     [InlineData("no-such-host.invalid")]
     [InlineData("0.0.0.1")]
-    public async Task A_name_that_leads_nowhere_does_not_stop_the_search(string host)
+    public async Task Client_skips_an_unresolvable_or_unreachable_host(string host)
     {
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
+        ZooKeeperOptions options = await Fixture.NewOptionsAsync();
         string text = $"{host}:2181,{options.Servers}";
         await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
 
@@ -111,42 +99,42 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_unspecified_address_means_this_machine()
+    public async Task Address_0_0_0_0_connects_to_the_local_host()
     {
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
-        string text = $"0.0.0.0:{zookeeper.Server.Port}{options.Servers.Chroot}";
+        ZooKeeperOptions options = await Fixture.NewOptionsAsync();
+        string text = $"0.0.0.0:{Fixture.Server.Port}{options.Servers.Chroot}";
         await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
 
         Assert.NotNull(await Eventually.CompletesAsync("the server is reached", client.ExistsAsync("/")));
     }
 
     [Fact]
-    public async Task P10_A_server_that_closes_at_once_is_reported_as_perhaps_full_and_tried_ever_more_slowly()
+    public async Task Server_that_closes_immediately_is_retried_with_backoff_and_the_log_mentions_maxClientCnxns()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        ZooKeeperOptions options = await Fixture.NewOptionsAsync(proxy);
         proxy.Refuse();
         var log = new RecordingLogger<ZooKeeperClient>();
         long start = TimeProvider.System.GetTimestamp();
         await using var client = new ZooKeeperClient(options, log);
 
-        await Eventually.TrueAsync("the fifth attempt is made", () => proxy.Accepted >= 5);
+        await Eventually.TrueAsync("five attempts have happened", () => proxy.Accepted >= 5);
         TimeSpan took = TimeProvider.System.GetElapsedTime(start);
         proxy.Admit();
 
         await Eventually.CompletesAsync("the client recovers", client.WhenConnectedAsync());
         Assert.Contains(log.Lines, line => line.Text.Contains("maxClientCnxns", StringComparison.Ordinal));
-        // The first, second and fourth failure: whoever reads the log of a long outage finds more in it than that.
+        // Only the 1st, 2nd and 4th failure are logged, so that a long outage does not flood the log.
         Assert.InRange(log.Lines.Count(line => line.Text.StartsWith("No connection", StringComparison.Ordinal)), 3, 4);
-        // Half of 200, 400, 800 and 1600 ms is the least that the four pauses can last.
+        // With jitter, the four delays last at least half of 200 + 400 + 800 + 1600 ms.
         Assert.True(took >= TimeSpan.FromMilliseconds(1_500), $"five attempts within {took}");
     }
 
     [Fact]
-    public async Task A_server_that_accepts_and_drops_the_session_over_and_over_causes_no_storm()
+    public async Task Repeatedly_dropped_connections_are_retried_with_backoff()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         long start = TimeProvider.System.GetTimestamp();
         for (int i = 1; i <= 5; i++)
         {
@@ -160,15 +148,15 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Z30_Servers_that_all_accept_and_close_at_once_see_no_storm_from_a_session_that_comes_back_in_the_end()
+    public async Task Reconnects_are_rate_limited_while_all_servers_close_connections_and_the_session_survives()
     {
-        using ZooKeeperProxy first = zookeeper.NewProxy();
-        using ZooKeeperProxy second = zookeeper.NewProxy();
-        using ZooKeeperProxy third = zookeeper.NewProxy();
+        using ZooKeeperProxy first = Fixture.NewProxy();
+        using ZooKeeperProxy second = Fixture.NewProxy();
+        using ZooKeeperProxy third = Fixture.NewProxy();
         ZooKeeperProxy[] proxies = [first, second, third];
         // Fourteen attempts take about ten seconds, which the session has to outlive.
         await using var client = new ZooKeeperClient(
-            await zookeeper.NewOptionsAsync(proxies) with
+            await Fixture.NewOptionsAsync(proxies) with
             {
                 SessionTimeout = TimeSpan.FromSeconds(40),
             }
@@ -180,48 +168,22 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
 
         Array.ForEach(proxies, proxy => proxy.Refuse());
         Array.ForEach(proxies, proxy => proxy.Cut());
-        await Eventually.TrueAsync("fourteen attempts are made", () => proxies.Sum(proxy => proxy.Accepted) >= before + 14);
+        await Eventually.TrueAsync("fourteen attempts have happened", () => proxies.Sum(proxy => proxy.Accepted) >= before + 14);
         TimeSpan took = TimeProvider.System.GetElapsedTime(start);
         Array.ForEach(proxies, proxy => proxy.Admit());
 
-        // Eight may come quickly; each of the others has to be earned for a second.
+        // The first eight attempts may be immediate. The rate limit delays each further one by more than a second.
         Assert.True(took >= TimeSpan.FromSeconds(5), $"fourteen attempts within {took}");
         await Eventually.CompletesAsync("the client recovers", client.WhenConnectedAsync());
         Assert.Equal(session, client.SessionId);
     }
 
     [Fact]
-    public async Task N13_A_single_cut_is_followed_by_a_connection_within_a_second_although_another_address_is_dead()
+    public async Task Silent_rejection_by_all_servers_logs_a_critical_message_about_restored_data()
     {
-        var took = new List<TimeSpan>();
-        for (int i = 0; i < 3; i++)
-        {
-            // A new client each time: one that is cut again and again waits longer and longer.
-            using ZooKeeperProxy proxy = zookeeper.NewProxy();
-            ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
-            await using var client = new ZooKeeperClient(
-                options with
-                {
-                    Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()},{options.Servers}"),
-                }
-            );
-            await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
-            long start = TimeProvider.System.GetTimestamp();
-            await proxy.CutAsync(client);
-            await Eventually.CompletesAsync("the client is connected again", client.WhenConnectedAsync());
-            took.Add(TimeProvider.System.GetElapsedTime(start));
-        }
-
-        // One of them, since a loaded machine may hold up the others.
-        Assert.True(took.Min() < TimeSpan.FromSeconds(1), $"it took {string.Join(", ", took)}");
-    }
-
-    [Fact]
-    public async Task P9_Refusals_by_every_server_after_a_session_raise_an_alarm_that_names_restored_data()
-    {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
         var log = new RecordingLogger<ZooKeeperClient>();
-        ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(1) };
+        ZooKeeperOptions options = await Fixture.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(1) };
         await using var client = new ZooKeeperClient(options, log);
         await client.CreateAsync("/n");
 
@@ -231,15 +193,18 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
         await Eventually.TrueAsync("the alarm is raised", () =>
             log.Lines.Any(line => line.Level == LogLevel.Critical && line.Text.Contains("restored", StringComparison.Ordinal))
         );
+        string alarm = log.Lines.First(line => line.Level == LogLevel.Critical).Text;
+        Assert.Contains("fencing tokens would go back", alarm, StringComparison.Ordinal);
+        Assert.Contains("lockctl restore", alarm, StringComparison.Ordinal);
         Assert.NotEqual(SessionState.Connected, client.Status.State);
     }
 
     [Fact]
-    public async Task P11_A_read_only_server_is_never_used()
+    public async Task Client_sends_no_requests_to_a_read_only_server()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
         Task refused = proxy.RewriteNextConnectResponse(ReadOnly);
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
 
         await client.CreateAsync("/n");
 
@@ -249,10 +214,10 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P11_The_foreign_session_id_of_a_read_only_server_does_not_end_the_session()
+    public async Task Different_session_id_from_a_read_only_server_does_not_end_the_session()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         long session = client.SessionId;
         _ = proxy.RewriteNextConnectResponse(response =>
@@ -267,10 +232,10 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P11_A_throttled_request_is_refused_which_proves_that_it_was_not_done()
+    public async Task Throttled_request_is_reported_as_rejected()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.WhenConnectedAsync();
         _ = proxy.RewriteNextReply(reply =>
         {
@@ -278,22 +243,22 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
             return reply[..16];
         });
 
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => client.CreateAsync("/n"));
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => client.CreateAsync("/n"));
 
         Assert.Equal(ErrorCode.ThrottledOp, refused.Code);
-        Assert.Equal(RequestOutcome.Refused, refused.Outcome);
+        Assert.Equal(RequestOutcome.Rejected, refused.Outcome);
     }
 
     [Fact]
     public async Task A_wait_for_the_connection_can_be_cancelled()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
         proxy.Refuse();
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });
-        using var cancellation = new CancellationTokenSource();
-        Task waiting = client.WhenConnectedAsync(cancellation.Token);
+        using var cancellationToken = new CancellationTokenSource();
+        Task waiting = client.WhenConnectedAsync(cancellationToken.Token);
 
-        await cancellation.CancelAsync();
+        await cancellationToken.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
@@ -302,5 +267,51 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     {
         response[^1] = 1;
         return response;
+    }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : ConnectingTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : ConnectingTests(zookeeper)
+    {
+        [Fact]
+        public async Task Black_holed_addresses_do_not_use_up_the_session_timeout()
+        {
+            using var first = new FullBacklog();
+            using var second = new FullBacklog();
+            using var third = new FullBacklog();
+            ZooKeeperOptions options = await Fixture.NewOptionsAsync() with { SessionTimeout = TimeSpan.FromSeconds(60) };
+            string text = $"127.0.0.1:{first.Port},127.0.0.1:{second.Port},127.0.0.1:{third.Port},{options.Servers}";
+            await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse(text) });
+
+            await Eventually.CompletesAsync("the living server is found", client.WhenConnectedAsync(), TimeSpan.FromSeconds(10));
+        }
+
+        [Fact]
+        public async Task Client_reconnects_within_a_second_even_if_another_address_is_dead()
+        {
+            var took = new List<TimeSpan>();
+            for (int i = 0; i < 3; i++)
+            {
+                // Use a new client each time, because repeated disconnects increase the backoff.
+                using ZooKeeperProxy proxy = Fixture.NewProxy();
+                ZooKeeperOptions options = await Fixture.NewOptionsAsync(proxy);
+                await using var client = new ZooKeeperClient(
+                    options with
+                    {
+                        Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()},{options.Servers}"),
+                    }
+                );
+                await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
+                long start = TimeProvider.System.GetTimestamp();
+                await proxy.CutAsync(client);
+                await Eventually.CompletesAsync("the client is connected again", client.WhenConnectedAsync());
+                took.Add(TimeProvider.System.GetElapsedTime(start));
+            }
+
+            // Only the fastest run must meet the limit, because a loaded machine may delay the others.
+            Assert.True(took.Min() < TimeSpan.FromSeconds(1), $"it took {string.Join(", ", took)}");
+        }
     }
 }

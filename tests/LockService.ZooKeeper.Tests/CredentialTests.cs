@@ -4,14 +4,15 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>P12: who a client is, on every connection, or nothing at all.</summary>
+/// <summary>Digest and SASL authentication: credentials are presented on every connection, and a rejection ends the session.</summary>
 [Collection(SecureZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
 {
     private static readonly UserPassword s_bob = new("bob", "pw");
 
     [Fact]
-    public async Task A_node_of_a_digest_user_is_read_with_his_password_only()
+    public async Task Digest_ACL_admits_only_the_correct_password()
     {
         string path = zookeeper.NewPath();
         await using var bob = new ZooKeeperClient(WithDigest(new UserPassword("carol", "pw"), s_bob));
@@ -29,7 +30,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Nodes_without_a_list_of_their_own_get_the_one_of_the_options()
+    public async Task Znodes_created_without_an_ACL_get_NewNodeAcl()
     {
         var credentials = new CredentialOptions { Digest = [s_bob], Sasl = SecureZooKeeperFixture.Alice };
         ZooKeeperOptions options = zookeeper.SecureOptions() with { Credentials = credentials, NewNodeAcl = credentials.OwnNodes };
@@ -53,7 +54,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task P6_P12_Credentials_are_sent_again_after_a_cut_before_the_watches_and_the_requests()
+    public async Task Reconnect_sends_credentials_before_watches_and_requests()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         ZooKeeperOptions options = InClear(new CredentialOptions { Digest = [s_bob], Sasl = SecureZooKeeperFixture.Alice }, proxy);
@@ -70,7 +71,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_numbers_of_SASL_frames_rise_with_those_of_the_requests()
+    public async Task SASL_frames_share_the_xid_sequence_with_requests()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         await using var client = new ZooKeeperClient(InClear(new CredentialOptions { Sasl = SecureZooKeeperFixture.Alice }, proxy));
@@ -84,7 +85,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_SASL_user_has_his_rights_over_TLS()
+    public async Task SASL_ACL_is_enforced_over_TLS()
     {
         string path = zookeeper.NewPath();
         ZooKeeperOptions options = zookeeper.SecureOptions() with
@@ -103,13 +104,13 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     [Theory]
     [InlineData("alice", "wrong")]
     [InlineData("mallory", "pw")]
-    public Task P12_A_wrong_SASL_password_ends_the_session_for_good(string user, string password) =>
-        EndsAsync(InClear(new CredentialOptions { Sasl = new UserPassword(user, password) }), $"SASL user '{user}' was refused");
+    public Task Wrong_SASL_credentials_end_the_session(string user, string password) =>
+        EndsAsync(InClear(new CredentialOptions { Sasl = new UserPassword(user, password) }), $"SASL user '{user}' was rejected");
 
     [Theory]
     [InlineData(RequestKind.Sasl, "SASL user 'alice'")]
     [InlineData(RequestKind.Auth, "the scheme digest")]
-    public async Task P12_Servers_that_close_silently_on_a_credential_end_the_session_for_good(RequestKind kind, string named)
+    public async Task Three_disconnects_during_authentication_end_the_session(RequestKind kind, string named)
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         for (int i = 0; i < 3; i++)
@@ -125,7 +126,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_server_that_ends_while_a_credential_is_presented_does_not_end_the_session()
+    public async Task Two_disconnects_during_authentication_do_not_end_the_session()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         await using var client = new ZooKeeperClient(InClear(new CredentialOptions { Sasl = SecureZooKeeperFixture.Alice }, proxy));
@@ -134,14 +135,14 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
             await client.SyncAsync("/");
             Task[] cuts = [proxy.CutBeforeForwarding(RequestKind.Sasl), proxy.CutBeforeForwarding(RequestKind.Sasl)];
             await proxy.CutAsync(client);
-            await Eventually.CompletesAsync("both have struck", Task.WhenAll(cuts));
+            await Eventually.CompletesAsync("both disconnects have happened", Task.WhenAll(cuts));
         }
 
-        Assert.NotNull(await Eventually.CompletesAsync("the session goes on", client.ExistsAsync("/")));
+        Assert.NotNull(await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync("/")));
     }
 
     [Fact]
-    public async Task A_server_without_SASL_does_not_pass_for_one_that_accepts()
+    public async Task SASL_against_a_server_without_SASL_ends_the_session()
     {
         await using ZooKeeperServer plain = await ZooKeeperServer.StartNewAsync();
         var credentials = new CredentialOptions { Sasl = SecureZooKeeperFixture.Alice, AllowPasswordsWithoutTls = true };
@@ -150,7 +151,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_server_that_does_not_know_the_password_is_found_out()
+    public async Task Invalid_SASL_proof_from_the_server_ends_the_session()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         _ = proxy.RewriteNextReply(Same, RequestKind.Sasl);
@@ -162,7 +163,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task An_enforced_authentication_that_is_missing_ends_the_session_for_good()
+    public async Task Missing_required_authentication_ends_the_session()
     {
         var enforcing = new ZooKeeperServerOptions
         {
@@ -188,7 +189,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public void P12_Passwords_are_not_sent_without_TLS()
+    public void Passwords_without_TLS_are_rejected_by_default()
     {
         ZooKeeperOptions plain = SecureZooKeeperFixture.OptionsFor(zookeeper.Server.Port, tls: null);
 
@@ -200,11 +201,14 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
 
     private static async Task IsDeniedAsync(ZooKeeperClient client, string path)
     {
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => client.GetDataAsync(path));
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => client.GetDataAsync(path));
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
     }
 
-    /// <summary>The session ends by an authentication that fails; status, exception and log say so, and the password is nowhere.</summary>
+    /// <summary>
+    /// Asserts that authentication fails and ends the session, that the status, exception and log give the reason, and that the password is
+    /// not logged.
+    /// </summary>
     private static async Task EndsAsync(ZooKeeperOptions options, string reason, Func<ZooKeeperClient, Task>? request = null)
     {
         var log = new RecordingLogger<ZooKeeperClient>();
@@ -235,7 +239,7 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
             Credentials = new CredentialOptions { Digest = users },
         };
 
-    /// <summary>Through a proxy that can tell frames apart, which it could not under TLS.</summary>
+    /// <summary>Options for a plaintext connection, which lets the proxy parse the frames.</summary>
     private ZooKeeperOptions InClear(CredentialOptions credentials, ZooKeeperProxy? proxy = null) =>
         new()
         {

@@ -3,14 +3,16 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class DisposalTests(ApacheFixture zookeeper)
+public abstract class DisposalTests(ZooKeeperFixture zookeeper)
 {
-    /// <summary>A close waits for the server's answer for two seconds at most; the rest is for a loaded machine, and less than any session timeout here.</summary>
+    /// <summary>
+    /// A close waits at most two seconds for the server. The rest is slack for a loaded machine, and the total is below the session
+    /// timeouts used here.
+    /// </summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(9);
 
     [Fact]
-    public async Task Disposing_of_a_client_that_never_connected_ends_at_once()
+    public async Task Dispose_returns_promptly_if_the_client_never_connected()
     {
         var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()}") });
         Task<Stat?> waiting = client.ExistsAsync("/");
@@ -22,30 +24,13 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Disposing_does_not_wait_for_a_server_that_swallows_packets()
-    {
-        using var full = new FullBacklog();
-        var options = new ZooKeeperOptions
-        {
-            Servers = ConnectString.Parse($"127.0.0.1:{full.Port}"),
-            SessionTimeout = TimeSpan.FromMinutes(1),
-        };
-        var client = new ZooKeeperClient(options);
-        await Eventually.TrueAsync("the client tries to connect", () => full.Waiting == 1);
-
-        await Dispose(client);
-
-        Assert.Equal(SessionEnd.Closed, client.Status.End);
-    }
-
-    [Fact]
-    public async Task Disposing_does_not_wait_for_a_server_that_accepts_and_says_nothing()
+    public async Task Dispose_does_not_wait_for_a_silent_server()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         proxy.Stall();
         var options = new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) };
         var client = new ZooKeeperClient(options);
-        await Eventually.TrueAsync("the client waits for an answer", () => proxy.Accepted == 1);
+        await Eventually.TrueAsync("the client waits for the handshake", () => proxy.Accepted == 1);
 
         await Dispose(client);
 
@@ -53,7 +38,7 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Disposing_while_disconnected_refuses_what_waits()
+    public async Task Dispose_while_disconnected_fails_queued_requests_and_watches()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -66,18 +51,20 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
         await Dispose(client);
 
         await Assert.ThrowsAsync<SessionEndedException>(() => waiting);
-        Assert.Equal(WatchEventType.SessionEnded, (await Eventually.CompletesAsync("the watch is told", watched.Watch.Changed)).Type);
+        Assert.Equal(WatchEventType.SessionEnded, (await Eventually.CompletesAsync("the watch fires", watched.Watch.Changed)).Type);
     }
 
     [Fact]
-    public async Task Disposing_with_requests_in_flight_leaves_them_done_or_unknown()
+    public async Task Dispose_fails_in_flight_requests_with_unknown_outcome()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.WhenConnectedAsync();
         proxy.Stall(ProxyDirections.ToClient);
         Task<CreatedNode>[] requests = [.. Enumerable.Range(0, 20).Select(i => client.CreateAsync($"/n{i}"))];
-        await Eventually.TrueAsync("they have left", () => proxy.Requests.Count(request => request.Kind == RequestKind.Create2) == 20);
+        await Eventually.TrueAsync("the requests were sent", () =>
+            proxy.Requests.Count(request => request.Kind == RequestKind.Create2) == 20
+        );
 
         await Dispose(client);
 
@@ -88,7 +75,7 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Requests_sent_before_the_close_are_done_before_it()
+    public async Task Requests_issued_before_Dispose_complete_before_the_session_closes()
     {
         var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         Task<CreatedNode>[] requests = [.. Enumerable.Range(0, 500).Select(i => client.CreateAsync($"/n{i}"))];
@@ -100,7 +87,7 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_client_may_be_disposed_of_more_than_once()
+    public async Task Dispose_can_be_called_more_than_once()
     {
         var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.WhenConnectedAsync();
@@ -112,7 +99,7 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Disposing_after_an_expiry_ends_at_once()
+    public async Task Dispose_after_session_expiry_returns_promptly()
     {
         var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.WhenConnectedAsync();
@@ -126,4 +113,28 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
 
     private static Task Dispose(ZooKeeperClient client) =>
         Eventually.CompletesAsync("the client is disposed of", client.DisposeAsync().AsTask(), s_limit);
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : DisposalTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : DisposalTests(zookeeper)
+    {
+        [Fact]
+        public async Task Dispose_interrupts_a_pending_TCP_connect()
+        {
+            using var full = new FullBacklog();
+            var options = new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse($"127.0.0.1:{full.Port}"),
+                SessionTimeout = TimeSpan.FromMinutes(1),
+            };
+            var client = new ZooKeeperClient(options);
+            await Eventually.TrueAsync("the client tries to connect", () => full.Waiting == 1);
+
+            await Dispose(client);
+
+            Assert.Equal(SessionEnd.Closed, client.Status.End);
+        }
+    }
 }

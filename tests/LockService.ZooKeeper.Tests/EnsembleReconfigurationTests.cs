@@ -6,13 +6,14 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Three servers of which one leaves and joins again, and who may order that.</summary>
+/// <summary>Dynamic reconfiguration of a three-server ensemble.</summary>
+[Trait("Category", "Integration")]
 public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture) : IClassFixture<EnsembleFixture>
 {
     private readonly ZooKeeperEnsemble _ensemble = fixture.Ensemble;
 
     [Fact]
-    public async Task Z28_A_server_leaves_and_joins_again_and_the_session_follows_the_list()
+    public async Task Session_moves_to_a_remaining_server_when_its_server_is_removed()
     {
         ZooKeeperServer leader = await _ensemble.LeaderAsync();
         ZooKeeperServer leaving = (await _ensemble.FollowersAsync())[0];
@@ -45,7 +46,7 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
     }
 
     [Fact]
-    public async Task Who_has_no_rights_to_the_configuration_is_refused()
+    public async Task Reconfigure_without_permission_fails_with_NoAuth()
     {
         await using var anybody = new ZooKeeperClient(Options(_ensemble.ConnectString));
         NodeData? before = await anybody.GetConfigAsync();
@@ -57,7 +58,7 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
     }
 
     [Fact]
-    public async Task A_configuration_that_has_changed_meanwhile_is_not_replaced()
+    public async Task Reconfigure_with_a_stale_config_id_fails_with_BadVersion()
     {
         await using ZooKeeperClient admin = Admin(_ensemble.ConnectString);
         NodeData? present = await admin.GetConfigAsync();
@@ -66,14 +67,14 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
     }
 
     [Fact]
-    public async Task A_reconfiguration_that_meets_another_one_is_refused_and_can_be_repeated()
+    public async Task Concurrent_reconfigure_fails_with_ReconfigInProgress_and_can_be_retried()
     {
         ZooKeeperServer leader = await _ensemble.LeaderAsync();
         await using ZooKeeperClient admin = Admin(leader.ConnectString);
         string[] members = Lines((await admin.GetConfigAsync())!);
         List<Task<NodeData>> all = [];
 
-        await Eventually.TrueAsync("two have met", async () =>
+        await Eventually.TrueAsync("two reconfigurations overlap", async () =>
         {
             Task<NodeData>[] two = [admin.ReplaceServersAsync(members), admin.ReplaceServersAsync(members)];
             all.AddRange(two);
@@ -87,9 +88,9 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
 
     private static async Task IsRefusedAsync(ErrorCode code, Task tried)
     {
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => tried);
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => tried);
         Assert.Equal(code, refused.Code);
-        Assert.Equal(RequestOutcome.Refused, refused.Outcome);
+        Assert.Equal(RequestOutcome.Rejected, refused.Outcome);
     }
 
     private static ZooKeeperOptions Options(string servers) => new() { Servers = ConnectString.Parse(servers) };

@@ -3,25 +3,16 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>One ensemble for the tests below, each of which leaves it whole.</summary>
+/// <summary>The tests that share one ensemble. Each test restarts the servers that it stopped.</summary>
 [CollectionDefinition(Name)]
 public sealed class SharedEnsemble : ICollectionFixture<EnsembleFixture>
 {
     public const string Name = "one ensemble for all";
 }
 
-/// <summary>That ensemble.</summary>
-public sealed class EnsembleFixture : IAsyncLifetime
-{
-    public ZooKeeperEnsemble Ensemble { get; private set; } = null!;
-
-    public async Task InitializeAsync() => Ensemble = await ZooKeeperEnsemble.StartNewAsync();
-
-    public async Task DisposeAsync() => await Ensemble.DisposeAsync();
-}
-
-/// <summary>Three servers: what a session survives, and what order its changes have.</summary>
+/// <summary>Session failover and write ordering on a three-server ensemble.</summary>
 [Collection(SharedEnsemble.Name)]
+[Trait("Category", "Integration")]
 public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
 {
     private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(60);
@@ -33,7 +24,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     public Task DisposeAsync() => _ensemble.RestoreAsync();
 
     [Fact]
-    public async Task Z1_When_its_follower_dies_a_session_moves_with_its_id_its_nodes_and_its_watches()
+    public async Task Follower_crash_moves_the_session_with_its_ephemeral_znodes_and_watches()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         await using var other = new ZooKeeperClient(Options(_ensemble.ConnectString));
@@ -56,7 +47,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Z2_When_the_leader_dies_writes_resume_and_zxids_rise_over_the_epoch()
+    public async Task After_leader_crash_writes_resume_in_a_higher_zxid_epoch()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         long before = (await client.CreateAsync(_root)).Stat!.Value.CreatedZxid;
@@ -71,7 +62,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Z30_While_there_is_no_quorum_a_session_tries_once_a_second_and_goes_on_afterwards()
+    public async Task Quorum_loss_limits_reconnects_to_one_per_second_and_the_session_survives()
     {
         ZooKeeperProxy[] proxies = [.. _ensemble.Servers.Select(server => new ZooKeeperProxy(server.Port))];
         await using var client = new ZooKeeperClient(
@@ -84,26 +75,30 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         long session = client.SessionId;
         Task<SessionStatus> lost = client.Status.Next;
 
-        // Without one of the others the third accepts connections and closes them.
+        // Without a quorum, the remaining server accepts connections and then closes them.
         await Task.WhenAll((await _ensemble.FollowersAsync()).Select(server => server.StopAsync()));
         await Eventually.CompletesAsync("the client notices", lost);
         int before = proxies.Sum(proxy => proxy.Accepted);
         long start = TimeProvider.System.GetTimestamp();
-        await Eventually.TrueAsync("fourteen attempts are made", () => proxies.Sum(proxy => proxy.Accepted) >= before + 14, s_recovery);
+        await Eventually.TrueAsync(
+            "fourteen attempts have happened",
+            () => proxies.Sum(proxy => proxy.Accepted) >= before + 14,
+            s_recovery
+        );
         TimeSpan took = TimeProvider.System.GetElapsedTime(start);
         await _ensemble.RestoreAsync();
 
-        // Eight may come quickly; each of the others has to be earned for a second.
+        // The first eight attempts may be immediate. The rate limit delays each further one by more than a second.
         Assert.True(took >= TimeSpan.FromSeconds(5), $"fourteen attempts within {took}");
         Assert.Equal(
             session,
-            (await Eventually.CompletesAsync("the session goes on", client.ExistsAsync(_root), s_recovery))?.EphemeralOwner
+            (await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync(_root), s_recovery))?.EphemeralOwner
         );
         Array.ForEach(proxies, proxy => proxy.Dispose());
     }
 
     [Fact]
-    public async Task Z8_A_session_leaves_a_frozen_follower_within_its_timeout()
+    public async Task Session_leaves_a_frozen_follower_before_it_expires()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
@@ -115,14 +110,17 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         Task<Stat?> waiting = client.ExistsAsync(_root);
 
         SessionStatus gone = await Eventually.CompletesAsync("the silence is noticed", lost);
-        Assert.True(TimeProvider.System.GetElapsedTime(gone.Since) > client.SessionTimeout / 3, "what was unanswered counts");
+        Assert.True(
+            TimeProvider.System.GetElapsedTime(gone.Since) > client.SessionTimeout / 3,
+            "the disconnection is dated from the unanswered request"
+        );
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
         Assert.Equal(session, (await Eventually.CompletesAsync("the client has moved", client.ExistsAsync(_root)))?.EphemeralOwner);
         Assert.NotSame(used, _ensemble.ServerOf(client));
     }
 
     [Fact]
-    public async Task N7_A_request_that_arrives_after_its_session_has_moved_has_no_effect()
+    public async Task Request_delivered_after_its_session_has_moved_has_no_effect()
     {
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
         using var first = new ZooKeeperProxy(followers[0].Port);
@@ -143,7 +141,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         used.Resume();
         await Eventually.TrueAsync("the old request is delivered", () => used.Requests.Any(IsLateCreate));
 
-        // On the same way to the leader and behind it.
+        // This write goes through the same follower, so it reaches the leader after the late request would have.
         await other.CreateAsync($"{_root}/after");
         await client.SyncAsync(_root);
         NodeChildren? children = await client.GetChildrenAsync(_root);
@@ -154,7 +152,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task P9_A_server_that_lags_behind_closes_without_a_word_and_the_session_goes_on_elsewhere()
+    public async Task Server_with_older_data_closes_the_connection_and_the_session_resumes_elsewhere()
     {
         await using ZooKeeperServer older = await ZooKeeperServer.StartNewAsync();
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();
@@ -164,15 +162,15 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
 
-        // Whatever lies there, its transactions are older than those the session has seen.
+        // This new server's last zxid is lower than the zxid that the session has seen.
         proxy.Retarget(older.Port);
         await proxy.CutAsync(client);
-        await Eventually.TrueAsync("it is refused", () =>
+        await Eventually.TrueAsync("the rejection is logged", () =>
             log.Lines.Any(line => line.Text.Contains("older than what this session has seen", StringComparison.Ordinal))
         );
         proxy.Retarget(followers[1].Port);
 
-        Assert.Equal(session, (await Eventually.CompletesAsync("the session goes on", client.ExistsAsync(_root)))?.EphemeralOwner);
+        Assert.Equal(session, (await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync(_root)))?.EphemeralOwner);
     }
 
     private static async Task<Stat> WriteUntilDoneAsync(ZooKeeperClient client, string path)
@@ -185,7 +183,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
             }
             catch (OutcomeUnknownException)
             {
-                // Written under no condition: once more does no harm.
+                // The write is unconditional, so it is safe to retry.
             }
         }
     }
@@ -193,7 +191,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     private static ZooKeeperOptions Options(string servers) =>
         new() { Servers = ConnectString.Parse(servers), SessionTimeout = TimeSpan.FromSeconds(6) };
 
-    /// <summary>A client that is connected to one of the followers and knows the other.</summary>
+    /// <summary>Returns a connected client whose connect string lists only the two followers.</summary>
     private async Task<ZooKeeperClient> ClientOfFollowersAsync()
     {
         IReadOnlyList<ZooKeeperServer> followers = await _ensemble.FollowersAsync();

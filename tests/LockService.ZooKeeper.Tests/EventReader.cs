@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Reads the stream of a persistent watch with a limit on the time.</summary>
+/// <summary>Reads a persistent watch's events with a timeout, and asserts that they are the expected ones.</summary>
 internal sealed class EventReader(PersistentWatch watch) : IAsyncDisposable
 {
     private readonly IAsyncEnumerator<WatchEvent> _events = watch.GetAsyncEnumerator();

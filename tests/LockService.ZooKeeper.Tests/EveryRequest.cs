@@ -3,7 +3,10 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>One request of each kind that callers can make, on the node <c>there</c> below a parent, for the faults that may meet any of them.</summary>
+/// <summary>
+/// Sends one request of each public operation, so that fault tests can cover them all. Requests target the znode <c>there</c> under a given
+/// parent.
+/// </summary>
 internal static class EveryRequest
 {
     private static readonly RequestKind[] s_kinds =
@@ -30,10 +33,10 @@ internal static class EveryRequest
         RequestKind.WhoAmI,
     ];
 
-    /// <summary>All of them.</summary>
+    /// <summary>The request kinds, as theory data.</summary>
     public static TheoryData<RequestKind> Kinds => [.. s_kinds];
 
-    /// <summary>A parent with its node for each kind, so that all can be sent at once.</summary>
+    /// <summary>Creates a separate parent and target znode for each kind, so that all requests can run concurrently.</summary>
     internal static async Task<IReadOnlyList<(RequestKind Kind, string Parent)>> PrepareAsync(ZooKeeperClient client)
     {
         (RequestKind Kind, string Parent)[] all = [.. s_kinds.Select(kind => (kind, $"/{kind}"))];
@@ -68,13 +71,13 @@ internal static class EveryRequest
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 
-    /// <summary>As <see cref="SendAsync"/>; a server that is not part of an ensemble refuses to change one, which is an answer too.</summary>
+    /// <summary>Like <see cref="SendAsync"/>, but expects the rejection with which a standalone server replies to a reconfig.</summary>
     internal static async Task AnsweredAsync(ZooKeeperClient client, RequestKind kind, string parent)
     {
         Task request = SendAsync(client, kind, parent);
         if (kind == RequestKind.Reconfig)
         {
-            await Assert.ThrowsAsync<RequestRefusedException>(() => request);
+            await Assert.ThrowsAsync<RequestRejectedException>(() => request);
         }
         else
         {
@@ -82,7 +85,7 @@ internal static class EveryRequest
         }
     }
 
-    /// <summary>Compares the tree with what it must look like if the request was done, or was not.</summary>
+    /// <summary>Asserts from the state of the tree that the request was applied, or that it was not.</summary>
     internal static async Task AssertDoneAsync(ZooKeeperClient client, RequestKind kind, bool done, string parent = "")
     {
         bool creates = kind is RequestKind.Create2 or RequestKind.CreateContainer or RequestKind.CreateTtl or RequestKind.Multi;

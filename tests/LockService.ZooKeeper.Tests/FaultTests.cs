@@ -3,13 +3,14 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Every kind of request meets every fault of the network: see also <see cref="OutcomeTests"/> for lost replies and cut connections.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class FaultTests(ApacheFixture zookeeper)
+/// <summary>
+/// Subjects every kind of request to network faults. <see cref="OutcomeTests"/> covers lost replies and dropped connections.
+/// </summary>
+public abstract class FaultTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
     [MemberData(nameof(EveryRequest.Kinds), MemberType = typeof(EveryRequest))]
-    public async Task N6_A_reset_in_the_middle_of_its_reply_leaves_a_request_unknown_and_done_once(RequestKind kind)
+    public async Task Reset_during_a_reply_gives_unknown_outcome_and_the_request_is_applied_once(RequestKind kind)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -25,7 +26,7 @@ public sealed class FaultTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task N5_Replies_of_every_kind_may_come_one_byte_at_a_time()
+    public async Task All_reply_types_can_arrive_one_byte_at_a_time()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -39,7 +40,7 @@ public sealed class FaultTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task N5_Replies_of_every_kind_may_come_in_one_segment()
+    public async Task All_reply_types_can_arrive_in_one_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(
@@ -50,11 +51,11 @@ public sealed class FaultTests(ApacheFixture zookeeper)
         );
         IReadOnlyList<(RequestKind Kind, string Parent)> all = await EveryRequest.PrepareAsync(client);
 
-        // The removal of a watch is two requests, of which the second is answered by itself.
+        // Skip RemoveWatches: it takes two round trips, so its replies cannot be held back for one segment.
         all = [.. all.Where(one => one.Kind != RequestKind.RemoveWatches)];
         proxy.Coalesce(all.Count);
         await Eventually.CompletesAsync(
-            "all are answered",
+            "all replies arrive",
             Task.WhenAll(all.Select(one => EveryRequest.AnsweredAsync(client, one.Kind, one.Parent)))
         );
         proxy.Coalesce(1);
@@ -67,7 +68,7 @@ public sealed class FaultTests(ApacheFixture zookeeper)
     [InlineData(ProxyDirections.ToServer)]
     [InlineData(ProxyDirections.ToClient)]
     [InlineData(ProxyDirections.Both)]
-    public async Task N4_A_black_hole_leaves_requests_of_every_kind_unknown_and_done_once_at_most(ProxyDirections directions)
+    public async Task Black_hole_gives_unknown_outcome_and_requests_are_applied_at_most_once(ProxyDirections directions)
     {
         using ZooKeeperProxy hole = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(hole) with { SessionTimeout = TimeSpan.FromSeconds(4) };
@@ -82,7 +83,7 @@ public sealed class FaultTests(ApacheFixture zookeeper)
         hole.Resume();
 
         await Task.WhenAll(requests.Select(request => Assert.ThrowsAsync<OutcomeUnknownException>(() => request)));
-        Stat? set = await Eventually.CompletesAsync("the session goes on", client.ExistsAsync($"/{RequestKind.SetData}/there"));
+        Stat? set = await Eventually.CompletesAsync("the session is resumed", client.ExistsAsync($"/{RequestKind.SetData}/there"));
         Assert.Equal(session, client.SessionId);
         Assert.InRange(set!.Value.Version, 0, 1);
         if (directions == ProxyDirections.ToClient)
@@ -96,7 +97,7 @@ public sealed class FaultTests(ApacheFixture zookeeper)
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public async Task N1_Watches_whose_registration_is_lost_on_a_new_connection_are_registered_on_the_next(bool persistent, bool forwarded)
+    public async Task Watches_are_restored_again_if_the_connection_drops_during_setWatches(bool persistent, bool forwarded)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -119,4 +120,10 @@ public sealed class FaultTests(ApacheFixture zookeeper)
         WatchEvent seen = await Eventually.CompletesAsync("the watch reports", missing.Watch.Changed);
         Assert.Equal(WatchEventType.NodeCreated, seen.Type);
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : FaultTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : FaultTests(zookeeper);
 }

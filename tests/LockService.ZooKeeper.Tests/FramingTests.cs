@@ -4,12 +4,11 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Bytes that arrive in other pieces than they were sent, or should never have arrived.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class FramingTests(ApacheFixture zookeeper)
+/// <summary>Replies that are fragmented, coalesced or malformed.</summary>
+public abstract class FramingTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task Replies_may_come_one_byte_at_a_time()
+    public async Task Replies_can_arrive_one_byte_at_a_time()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         proxy.SliceBytes();
@@ -25,7 +24,7 @@ public sealed class FramingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_hundred_replies_may_come_in_one_segment()
+    public async Task A_hundred_replies_can_arrive_in_one_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(
@@ -71,7 +70,7 @@ public sealed class FramingTests(ApacheFixture zookeeper)
     [InlineData("00000010 00000063 0000000000000001 00000000")]
     [InlineData("00000010 ffffff00 0000000000000001 00000000")]
     [InlineData("0000001e ffffffff ffffffffffffffff 00000000 00000003 00000003 7fffffff 2f61")]
-    public async Task Bytes_that_are_not_the_protocol_break_the_connection_and_nothing_else(string hex)
+    public async Task Malformed_frame_drops_the_connection_but_keeps_the_session(string hex)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -85,7 +84,7 @@ public sealed class FramingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_reply_with_the_number_of_another_request_completes_nobody()
+    public async Task Reply_with_the_wrong_xid_drops_the_connection()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -119,7 +118,7 @@ public sealed class FramingTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_caller_with_an_unreadable_reply_hears_of_it_when_the_connection_is_gone()
+    public async Task Malformed_reply_fails_the_request_only_after_the_connection_is_dropped()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -129,13 +128,13 @@ public sealed class FramingTests(ApacheFixture zookeeper)
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.ExistsAsync("/"));
 
-        // What he sends next would otherwise be lost with that connection.
+        // Otherwise the caller's next request could be sent on the dying connection.
         Assert.True(connected.Next.IsCompleted);
         Assert.NotNull(await client.GetDataAsync("/"));
     }
 
     [Fact]
-    public async Task A_reply_above_the_limit_breaks_the_connection_instead_of_filling_the_memory()
+    public async Task Reply_over_MaxReplyBytes_drops_the_connection()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { MaxReplyBytes = 10_000 });
@@ -145,4 +144,10 @@ public sealed class FramingTests(ApacheFixture zookeeper)
 
         Assert.Equal(20_000, (await client.ExistsAsync("/large"))?.DataLength);
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : FramingTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : FramingTests(zookeeper);
 }

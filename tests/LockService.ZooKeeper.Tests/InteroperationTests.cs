@@ -4,12 +4,13 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>This client and kazoo on one server: what one does, the other sees.</summary>
+/// <summary>Checks that this client and kazoo, the Python client, see each other's changes on one server.</summary>
 [Collection(SharedZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class InteroperationTests(ApacheFixture zookeeper)
 {
     [Fact]
-    public async Task Data_and_sequence_numbers_are_common()
+    public async Task Kazoo_and_this_client_share_data_and_sequence_numbers()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
@@ -25,7 +26,7 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Access_control_lists_are_common()
+    public async Task Kazoo_and_this_client_read_each_others_ACLs()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
@@ -45,7 +46,7 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Ephemeral_nodes_of_one_are_gone_for_the_other_when_it_leaves()
+    public async Task Closing_either_client_removes_its_ephemeral_znodes_for_the_other()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
@@ -65,7 +66,7 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Watches_of_one_report_what_the_other_does()
+    public async Task Watches_fire_for_changes_made_by_the_other_client()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);

@@ -3,15 +3,14 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Silence: how soon it is noticed, and that only silence is.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class LivenessTests(ApacheFixture zookeeper)
+/// <summary>Pings, timeouts and the detection of silent connections.</summary>
+public abstract class LivenessTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
     [InlineData(ProxyDirections.Both)]
     [InlineData(ProxyDirections.ToServer)]
     [InlineData(ProxyDirections.ToClient)]
-    public async Task A_black_hole_is_left_for_another_server_after_two_thirds_of_the_session_timeout(ProxyDirections directions)
+    public async Task Client_fails_over_from_a_black_holed_connection_within_the_session_timeout(ProxyDirections directions)
     {
         using ZooKeeperProxy first = zookeeper.NewProxy();
         using ZooKeeperProxy second = zookeeper.NewProxy();
@@ -31,7 +30,7 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_missing_reply_breaks_the_connection_although_pings_are_answered()
+    public async Task Request_timeout_drops_the_connection_even_if_pings_succeed()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with
@@ -46,7 +45,7 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
         OutcomeUnknownException unknown = await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.CreateAsync("/n"));
 
         Assert.Contains("unanswered", unknown.Message, StringComparison.Ordinal);
-        Assert.True(proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 3, "pings went on");
+        Assert.True(proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 3, "pings continued");
         Assert.NotNull(await client.ExistsAsync("/n"));
     }
 
@@ -71,7 +70,7 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_time_until_which_the_session_is_certain_counts_from_what_was_sent_and_stops_in_a_black_hole()
+    public async Task AliveUntil_counts_from_the_send_time_and_stops_advancing_without_replies()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(6) };
@@ -92,14 +91,17 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
 
         Assert.True(
             TimeProvider.System.GetElapsedTime(stalled, client.AliveUntil) <= client.SessionTimeout,
-            "what is unanswered proves nothing"
+            "packets without a reply do not advance AliveUntil"
         );
-        Assert.True(TimeProvider.System.GetElapsedTime(lost.Since) > client.SessionTimeout / 3, "what was unanswered counts");
+        Assert.True(
+            TimeProvider.System.GetElapsedTime(lost.Since) > client.SessionTimeout / 3,
+            "the disconnection is dated from the unanswered request"
+        );
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
     }
 
     [Fact]
-    public async Task A_cut_of_an_idle_connection_was_no_silence()
+    public async Task Disconnect_of_an_idle_connection_is_not_backdated()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -110,37 +112,17 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
         proxy.Cut();
 
         SessionStatus lost = await Eventually.CompletesAsync("the cut is noticed", next);
-        Assert.True(lost.Since >= cut, "only what is unanswered counts");
+        Assert.True(lost.Since >= cut, "only packets without a reply backdate a disconnection");
     }
 
     [Fact]
-    public async Task A_frozen_server_loses_its_client_but_not_the_session()
-    {
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-        var options = new ZooKeeperOptions
-        {
-            Servers = ConnectString.Parse(server.ConnectString),
-            SessionTimeout = TimeSpan.FromSeconds(4),
-        };
-        await using var client = new ZooKeeperClient(options);
-        await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
-        long session = client.SessionId;
-
-        await server.FreezeAsync();
-        await Eventually.TrueAsync("the silence is noticed", () => client.Status.State == SessionState.Connecting);
-        await server.ThawAsync();
-
-        Assert.Equal(session, (await client.ExistsAsync("/e"))?.EphemeralOwner);
-    }
-
-    [Fact]
-    public async Task P8_A_continuation_that_blocks_stops_neither_replies_nor_watches()
+    public async Task Blocking_continuation_delays_neither_replies_nor_watches()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         using var release = new ManualResetEventSlim();
         Watched<Stat?> watched = await client.WatchExistsAsync("/n");
-        // Both continuations have to be there before the reply: one that comes later is run by whoever attaches it, which is this test.
+        // Attach both continuations before the reply arrives. On a completed task they would run inline and block this test.
         proxy.Stall(ProxyDirections.ToClient);
         Task created = client.CreateAsync("/n");
         Task blockedWatch = BlockedBy(watched.Watch.Changed);
@@ -151,7 +133,7 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
         try
         {
             Watched<Stat?> other = await Eventually.CompletesAsync("the next reply is read", client.WatchExistsAsync("/other"));
-            await Eventually.CompletesAsync("another request is answered", client.CreateAsync("/other"));
+            await Eventually.CompletesAsync("another request completes", client.CreateAsync("/other"));
             await Eventually.CompletesAsync("the other watch reports", other.Watch.Changed);
             Assert.False(blockedWatch.IsCompleted || blockedReply.IsCompleted, "both are still blocked");
         }
@@ -169,5 +151,32 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
                 TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default
             );
+    }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : LivenessTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : LivenessTests(zookeeper)
+    {
+        [Fact]
+        public async Task Frozen_server_disconnects_the_client_but_the_session_survives()
+        {
+            await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
+            var options = new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse(server.ConnectString),
+                SessionTimeout = TimeSpan.FromSeconds(4),
+            };
+            await using var client = new ZooKeeperClient(options);
+            await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
+            long session = client.SessionId;
+
+            await server.FreezeAsync();
+            await Eventually.TrueAsync("the silence is noticed", () => client.Status.State == SessionState.Connecting);
+            await server.ThawAsync();
+
+            Assert.Equal(session, (await client.ExistsAsync("/e"))?.EphemeralOwner);
+        }
     }
 }

@@ -3,8 +3,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class OperationTests(ApacheFixture zookeeper)
+public abstract class OperationTests(ZooKeeperFixture zookeeper)
 {
     private static readonly byte[] s_data = [1, 2, 3];
 
@@ -16,7 +15,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     [InlineData(CreateMode.PersistentSequential, "/n0000000000")]
     [InlineData(CreateMode.EphemeralSequential, "/n0000000000")]
     [InlineData(CreateMode.PersistentSequentialWithTtl, "/n0000000000")]
-    public async Task A_created_node_has_its_path_below_the_chroot_and_its_data(CreateMode mode, string expectedPath)
+    public async Task Create_stores_the_data_and_returns_the_path_without_the_chroot(CreateMode mode, string expectedPath)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         bool hasTtl = mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
@@ -54,7 +53,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_bare_number_directly_below_the_chroot_stays_below_the_chroot()
+    public async Task Sequential_create_of_the_root_path_stays_inside_the_chroot()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
@@ -68,40 +67,19 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_container_is_collected_after_its_last_child_is_gone()
-    {
-        var options = new ZooKeeperServerOptions
-        {
-            SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "100" },
-        };
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
-        await client.CreateAsync("/c", mode: CreateMode.Container);
-        await client.CreateAsync("/t", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromMilliseconds(1));
-        await client.CreateAsync("/plain");
-        await client.CreateAsync("/c/x");
-
-        await client.DeleteAsync("/c/x");
-
-        await Eventually.TrueAsync("the container is gone", async () => await client.ExistsAsync("/c") is null);
-        await Eventually.TrueAsync("the node with a TTL is gone", async () => await client.ExistsAsync("/t") is null);
-        Assert.NotNull(await client.ExistsAsync("/plain"));
-    }
-
-    [Fact]
     public async Task A_node_is_created_with_the_given_access_control_list()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n", s_data, acl: [new Acl(Permissions.Delete, "world", "anyone")]);
 
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => client.GetDataAsync("/n"));
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => client.GetDataAsync("/n"));
 
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
-        Assert.Equal(RequestOutcome.Refused, refused.Outcome);
+        Assert.Equal(RequestOutcome.Rejected, refused.Outcome);
     }
 
     [Fact]
-    public async Task An_access_control_list_with_a_hole_is_refused_to_its_caller()
+    public async Task ACL_containing_null_is_rejected_before_sending()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
@@ -113,7 +91,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task What_the_server_refuses_names_the_code_and_the_path_of_the_caller()
+    public async Task Server_errors_name_the_code_and_the_path_without_the_chroot()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/parent");
@@ -170,7 +148,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Children_are_bare_names_with_the_stat_of_their_parent()
+    public async Task GetChildren_returns_child_names_and_the_parent_stat()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/p");
@@ -196,7 +174,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_read_after_a_sync_sees_what_another_session_was_told_before()
+    public async Task Read_after_sync_sees_a_write_acknowledged_to_another_session()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var writer = new ZooKeeperClient(options);
@@ -240,7 +218,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Names_outside_ascii_and_large_data_come_back_as_they_went()
+    public async Task Non_ASCII_names_and_large_data_round_trip()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         byte[] data = new byte[900_000];
@@ -262,7 +240,7 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     [InlineData("/..")]
     [InlineData("/a\u0000")]
     [InlineData("/a\ud83d\ude00")]
-    public async Task A_path_that_is_none_is_refused_before_anything_is_sent(string path)
+    public async Task Invalid_path_is_rejected_before_sending(string path)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
@@ -273,8 +251,36 @@ public sealed class OperationTests(ApacheFixture zookeeper)
 
     private static async Task AssertRefused(ErrorCode code, string path, Task request)
     {
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => request);
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => request);
         Assert.Equal(code, refused.Code);
         Assert.Contains(path, refused.Message, StringComparison.Ordinal);
+    }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : OperationTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : OperationTests(zookeeper)
+    {
+        [Fact]
+        public async Task A_container_is_collected_after_its_last_child_is_gone()
+        {
+            var options = new ZooKeeperServerOptions
+            {
+                SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "100" },
+            };
+            await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
+            await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
+            await client.CreateAsync("/c", mode: CreateMode.Container);
+            await client.CreateAsync("/t", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromMilliseconds(1));
+            await client.CreateAsync("/plain");
+            await client.CreateAsync("/c/x");
+
+            await client.DeleteAsync("/c/x");
+
+            await Eventually.TrueAsync("the container is gone", async () => await client.ExistsAsync("/c") is null);
+            await Eventually.TrueAsync("the node with a TTL is gone", async () => await client.ExistsAsync("/t") is null);
+            Assert.NotNull(await client.ExistsAsync("/plain"));
+        }
     }
 }

@@ -3,13 +3,14 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>What a caller is told when the connection breaks: never more than is known, and nothing is ever sent twice.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class OutcomeTests(ApacheFixture zookeeper)
+/// <summary>
+/// The outcome that a request reports when its connection breaks. The client must never claim more than it knows, or resend a request.
+/// </summary>
+public abstract class OutcomeTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
     [MemberData(nameof(EveryRequest.Kinds), MemberType = typeof(EveryRequest))]
-    public async Task P5_A_lost_reply_leaves_the_outcome_unknown_and_the_request_done_once(RequestKind kind)
+    public async Task Lost_reply_gives_unknown_outcome_and_the_request_is_not_resent(RequestKind kind)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -32,7 +33,7 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
 
     [Theory]
     [MemberData(nameof(EveryRequest.Kinds), MemberType = typeof(EveryRequest))]
-    public async Task P5_A_request_cut_off_before_the_server_is_never_reported_as_done(RequestKind kind)
+    public async Task Request_lost_before_the_server_gives_unknown_outcome_and_is_not_applied(RequestKind kind)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -47,7 +48,7 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P5_Of_many_requests_in_flight_the_answered_ones_are_done_and_the_others_unknown()
+    public async Task Disconnect_keeps_earlier_results_and_gives_unknown_outcome_for_requests_in_flight()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -67,7 +68,7 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P5_A_request_made_while_disconnected_waits_and_is_done_on_the_next_connection()
+    public async Task Request_issued_while_disconnected_is_sent_after_the_reconnect()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -84,7 +85,7 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_request_delivered_after_its_session_moved_on_has_one_effect_at_most()
+    public async Task Request_delayed_past_its_timeout_is_applied_at_most_once()
     {
         using ZooKeeperProxy old = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(old) with { RequestTimeout = TimeSpan.FromMilliseconds(300) };
@@ -101,7 +102,7 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_close_whose_reply_is_lost_still_ends_the_client()
+    public async Task Dispose_completes_if_the_close_reply_is_lost()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
@@ -114,4 +115,10 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
         await using var other = new ZooKeeperClient(options);
         Assert.Null(await other.ExistsAsync("/e"));
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : OutcomeTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : OutcomeTests(zookeeper);
 }

@@ -3,11 +3,10 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class PersistentWatchTests(ApacheFixture zookeeper)
+public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task A_watch_of_a_node_reports_everything_that_happens_to_it_and_among_its_children()
+    public async Task Node_watch_reports_changes_to_the_znode_and_its_child_list()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
@@ -33,7 +32,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_of_a_subtree_reports_each_change_once_and_for_the_node_it_happened_to()
+    public async Task Subtree_watch_reports_each_change_once_with_the_affected_path()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Subtree);
@@ -59,7 +58,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_of_the_whole_tree_sees_the_chroot_and_all_below_it()
+    public async Task Subtree_watch_on_the_root_covers_the_chroot_and_its_descendants()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using PersistentWatch watch = await client.AddWatchAsync("/", WatchScope.Subtree);
@@ -72,7 +71,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Watches_above_each_other_are_all_told()
+    public async Task Overlapping_watches_all_receive_the_event()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
@@ -92,7 +91,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     [Theory]
     [InlineData(WatchScope.Node)]
     [InlineData(WatchScope.Subtree)]
-    public async Task A_reconnect_is_a_gap_behind_which_nothing_is_missing(WatchScope scope)
+    public async Task Reconnect_reports_a_gap_and_then_all_later_changes(WatchScope scope)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
@@ -125,7 +124,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_reader_that_is_too_slow_finds_a_gap_and_what_came_after_it()
+    public async Task Buffer_overflow_reports_a_gap_and_then_later_events()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -158,7 +157,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_whose_reply_was_lost_is_not_registered_again()
+    public async Task Watch_is_not_restored_if_the_addWatch_reply_was_lost()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -172,7 +171,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_path_has_watches_of_one_scope()
+    public async Task Second_scope_on_the_same_path_is_rejected_until_the_first_watch_is_removed()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using PersistentWatch first = await client.AddWatchAsync("/n", WatchScope.Node);
@@ -186,4 +185,10 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
         await client.CreateAsync("/n/c");
         await events.ExpectAsync((WatchEventType.NodeCreated, "/n"), (WatchEventType.NodeCreated, "/n/c"));
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : PersistentWatchTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : PersistentWatchTests(zookeeper);
 }

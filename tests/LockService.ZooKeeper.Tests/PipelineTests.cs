@@ -3,12 +3,11 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Many requests at once, and the limits that hold them.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class PipelineTests(ApacheFixture zookeeper)
+/// <summary>Pipelined requests, and the limits on their number and size.</summary>
+public abstract class PipelineTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task Thousands_of_requests_are_answered_in_the_order_of_the_calls()
+    public async Task Pipelined_requests_execute_in_call_order()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync() with { MaxInFlight = 100 });
         await client.CreateAsync("/n");
@@ -28,13 +27,13 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
 
-        await Parallel.ForAsync(0, 1_000, async (_, cancellation) => await client.SetDataAsync("/n", default, -1, cancellation));
+        await Parallel.ForAsync(0, 1_000, async (_, cancellationToken) => await client.SetDataAsync("/n", default, -1, cancellationToken));
 
         Assert.Equal(1_000, (await client.ExistsAsync("/n"))?.Version);
     }
 
     [Fact]
-    public async Task No_more_requests_are_in_flight_than_the_limit_allows()
+    public async Task In_flight_requests_never_exceed_MaxInFlight()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { MaxInFlight = 7 });
@@ -53,7 +52,7 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_request_above_the_queues_limit_is_refused_at_once_as_not_sent()
+    public async Task Request_beyond_MaxQueued_fails_immediately_as_not_sent()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { MaxQueued = 3 };
@@ -69,7 +68,7 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Requests_given_up_while_disconnected_do_not_fill_the_queue()
+    public async Task Requests_cancelled_while_disconnected_do_not_fill_the_queue()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy) with { MaxQueued = 5_000 };
@@ -77,9 +76,9 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(options);
         for (int i = 0; i < 20; i++)
         {
-            using var cancellation = new CancellationTokenSource();
-            Task<Stat?>[] abandoned = [.. Enumerable.Range(0, 1_000).Select(_ => client.ExistsAsync("/", cancellation.Token))];
-            await cancellation.CancelAsync();
+            using var cancellationToken = new CancellationTokenSource();
+            Task<Stat?>[] abandoned = [.. Enumerable.Range(0, 1_000).Select(_ => client.ExistsAsync("/", cancellationToken.Token))];
+            await cancellationToken.CancelAsync();
             await Assert.ThrowsAsync<RequestAbandonedException>(() => Task.WhenAll(abandoned));
         }
 
@@ -93,12 +92,12 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
     [Theory]
     [InlineData(1_048_575)]
     [InlineData(50_000)]
-    public async Task P7_A_request_of_just_the_limit_is_sent_and_one_byte_more_is_refused_here(int limit)
+    public async Task Request_at_MaxRequestBytes_is_sent_and_one_byte_more_is_rejected(int limit)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { MaxRequestBytes = limit });
         await client.CreateAsync("/n");
-        // Header 8, path 4, data's length 4, version 4.
+        // Overhead in bytes: header 8, path length 4, data length 4, version 4.
         int room = limit - 20 - client.ServerPath("/n").Length;
 
         await client.SetDataAsync("/n", new byte[room], -1);
@@ -112,7 +111,7 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P7_A_request_beyond_all_measure_is_refused_before_it_is_encoded()
+    public async Task Gigabyte_request_is_rejected_before_encoding()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         byte[] huge = GC.AllocateUninitializedArray<byte>(1_100_000_000);
@@ -126,4 +125,10 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
     }
 
     private static int Sent(ZooKeeperProxy proxy) => proxy.Requests.Count(request => request.Kind == RequestKind.Exists);
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : PipelineTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : PipelineTests(zookeeper);
 }

@@ -3,8 +3,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class ReadBatchTests(ApacheFixture zookeeper)
+public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
 {
     private static readonly byte[] s_data = [1, 2];
 
@@ -27,7 +26,7 @@ public sealed class ReadBatchTests(ApacheFixture zookeeper)
         Assert.Null(result.Data(2));
         Assert.Null(result.Children(3));
         Assert.Equal(ErrorCode.NoNode, result.Error(3));
-        Assert.Equal(ErrorCode.NoAuth, Assert.Throws<RequestRefusedException>(() => result.Data(4)).Code);
+        Assert.Equal(ErrorCode.NoAuth, Assert.Throws<RequestRejectedException>(() => result.Data(4)).Code);
         Assert.Equal(["closed", "n"], result.Children(5)?.Order());
         Assert.Throws<InvalidOperationException>(() => result.Children(0));
     }
@@ -41,11 +40,10 @@ public sealed class ReadBatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public void A_path_that_is_none_is_refused_before_anything_is_sent() =>
-        Assert.Throws<ArgumentException>(() => new ReadBatch().GetData("/a/"));
+    public void Invalid_path_is_rejected_before_sending() => Assert.Throws<ArgumentException>(() => new ReadBatch().GetData("/a/"));
 
     [Fact]
-    public async Task Everything_below_a_node_is_counted()
+    public async Task CountDescendants_counts_the_whole_subtree()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
@@ -57,4 +55,10 @@ public sealed class ReadBatchTests(ApacheFixture zookeeper)
         Assert.Equal(0, await client.CountDescendantsAsync("/ab"));
         Assert.Null(await client.CountDescendantsAsync("/no"));
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : ReadBatchTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : ReadBatchTests(zookeeper);
 }

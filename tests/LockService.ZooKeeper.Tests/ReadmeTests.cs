@@ -4,12 +4,11 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>The examples of the project's README, run; one more test compares them with what stands there.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class ReadmeTests(ApacheFixture zookeeper)
+/// <summary>Runs the code examples in the ZooKeeper client's README, and checks that the README matches this code.</summary>
+public abstract class ReadmeTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task Connect_write_read()
+    public async Task Create_and_read_example_returns_the_written_data()
     {
         string servers = await NewServersAsync();
 
@@ -24,8 +23,8 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
 
     [Theory]
     [InlineData(false, "changed")]
-    [InlineData(true, "somebody else was faster")]
-    public async Task Change_what_nobody_else_has_changed(bool overtaken, string expected)
+    [InlineData(true, "version conflict")]
+    public async Task Conditional_update_example_detects_a_version_conflict(bool overtaken, string expected)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/config", "v1"u8.ToArray());
@@ -39,13 +38,13 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
         {
             await client.SetDataAsync("/config", "v2"u8.ToArray(), version: 0);
         }
-        catch (RequestRefusedException e) when (e.Code == ErrorCode.BadVersion)
+        catch (RequestRejectedException e) when (e.Code == ErrorCode.BadVersion)
         {
-            outcome = "somebody else was faster";
+            outcome = "version conflict";
         }
         catch (ZooKeeperException e)
         {
-            // The connection was lost at a bad moment. Only the caller can know what to do: here, to read again.
+            // After an unknown outcome, read the znode again to see whether the write was applied.
             outcome = e.Outcome == RequestOutcome.Unknown ? "perhaps changed" : "not changed";
         }
 
@@ -53,7 +52,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task All_or_nothing()
+    public async Task Transaction_example_returns_the_created_path()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/config");
@@ -71,7 +70,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Wait_for_a_change()
+    public async Task Watch_example_returns_when_the_znode_is_deleted()
     {
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync();
         await using var client = new ZooKeeperClient(options);
@@ -94,7 +93,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Follow_a_subtree()
+    public async Task Subtree_example_tracks_children_across_a_reconnect()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -127,7 +126,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
                         jobs.Remove(change.Path);
                         break;
                     case WatchEventType.Gap:
-                        // The server never repeats what a lost connection has missed.
+                        // The server does not replay events missed during a disconnection.
                         jobs = await ListAsync();
                         break;
                 }
@@ -143,7 +142,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_examples_of_the_README_are_those_of_these_tests()
+    public async Task README_examples_match_the_code_in_this_file()
     {
         string readme = await File.ReadAllTextAsync(Repository.File("src/LockService.ZooKeeper/README.md"));
         string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.ZooKeeper.Tests/ReadmeTests.cs")));
@@ -160,4 +159,10 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
     private static string Flush(string code) => string.Join('\n', code.Split('\n').Select(line => line.Trim()));
 
     private async Task<string> NewServersAsync() => zookeeper.Server.ConnectString + await zookeeper.NewRootAsync();
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : ReadmeTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : ReadmeTests(zookeeper);
 }

@@ -6,7 +6,8 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>The configuration of an ensemble, on one whose only voter is a server of this test's own.</summary>
+/// <summary>Dynamic reconfiguration of an ensemble with a single voting server, which each test starts for itself.</summary>
+[Trait("Category", "Integration")]
 public sealed partial class ReconfigurationTests : IAsyncLifetime
 {
     private readonly string _data = Directory.CreateTempSubdirectory("lockservice-member-").FullName;
@@ -29,7 +30,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
                     ["reconfigEnabled"] = "true",
                     ["standaloneEnabled"] = "false",
                 },
-                // Only a superuser may write the configuration otherwise.
+                // Without this, only a superuser may change the configuration.
                 SystemProperties = new Dictionary<string, string> { ["zookeeper.skipACL"] = "yes" },
             }
         );
@@ -42,7 +43,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Servers_join_leave_and_are_replaced_and_a_watch_reports_it_whatever_the_chroot()
+    public async Task Reconfigure_adds_removes_and_replaces_servers_and_fires_the_config_watch_under_a_chroot()
     {
         await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         await root.CreateAsync("/chroot");
@@ -69,7 +70,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_configuration_is_refused_whose_servers_do_not_run_or_make_no_sense()
+    public async Task Reconfigure_rejects_a_missing_quorum_and_invalid_arguments()
     {
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         string voter = $"server.2=127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:participant;127.0.0.1:{FreePort.Next()}";
@@ -90,7 +91,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     )]
     [InlineData("server.1=zk1:2888:3888:participant\nversion=100000000", "")]
     [InlineData("", "")]
-    public void The_servers_for_clients_are_found_in_a_configuration(string config, string expected) =>
+    public void ServersIn_extracts_the_client_addresses(string config, string expected) =>
         Assert.Equal(expected, string.Join(',', EnsembleOperations.ServersIn(new NodeData(Encoding.UTF8.GetBytes(config), default))));
 
     private static string Text(NodeData config) => Encoding.UTF8.GetString(config.Data.Span);

@@ -4,7 +4,8 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>What a server refuses that is set up to: nodes with a TTL, more than a quota, changes of an ensemble it is not part of.</summary>
+/// <summary>Errors that depend on server settings: TTL znodes disabled, a hard quota, and reconfig on a standalone server.</summary>
+[Trait("Category", "Integration")]
 public sealed class RestrictedServerTests : IAsyncLifetime
 {
     private ZooKeeperServer _server = null!;
@@ -26,7 +27,7 @@ public sealed class RestrictedServerTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Each_refusal_has_its_code_and_the_connection_stays()
+    public async Task Disabled_features_and_quotas_report_their_error_code_and_keep_the_connection()
     {
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         await client.CreateAsync("/full");

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>The tests that share one server with a TLS port and SASL users, which none of them stops.</summary>
+/// <summary>The tests that share one server with TLS and SASL enabled. They must not stop it.</summary>
 [CollectionDefinition(Name)]
 public sealed class SecureZooKeeper : ICollectionFixture<SecureZooKeeperFixture>
 {
     public const string Name = "one ZooKeeper with TLS and SASL";
 }
 
-/// <summary>That server, with the authority that its certificate and those of its clients come from.</summary>
+/// <summary>A server with TLS and SASL enabled, and the certificate authority that signs its server and client certificates.</summary>
 public sealed class SecureZooKeeperFixture : IAsyncLifetime
 {
     private int _roots;
@@ -24,13 +24,13 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
 
     public X509Certificate2 Client { get; private set; } = null!;
 
-    /// <summary>What a client needs for the server's TLS port.</summary>
+    /// <summary>Client settings for the server's TLS port.</summary>
     public TlsOptions Tls => new() { CertificateAuthorities = [Authority.Certificate], ClientCertificate = Client };
 
     public async Task InitializeAsync()
     {
         Client = Authority.IssueClient("tester");
-        // In the file that configures Java's side, a backslash quotes the next character.
+        // Backslashes must be escaped in the JAAS configuration file.
         var users = new Dictionary<string, string> { [Alice.User] = "wonder\\\\land" };
         Server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { Authority = Authority, SaslUsers = users });
     }
@@ -42,7 +42,7 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
         Authority.Dispose();
     }
 
-    /// <summary>Options for a port of this machine, by the name that the server's certificate has.</summary>
+    /// <summary>Options for connecting to <c>localhost</c>, the name in the server's certificate.</summary>
     public static ZooKeeperOptions OptionsFor(int port, TlsOptions? tls) =>
         new() { Servers = ConnectString.Parse($"localhost:{port}"), Tls = tls };
 

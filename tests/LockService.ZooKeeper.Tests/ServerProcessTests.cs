@@ -3,7 +3,8 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>A server of their own each, since they stop it.</summary>
+/// <summary>Tests that each start their own Apache ZooKeeper process.</summary>
+[Trait("Category", "Integration")]
 public sealed class ServerProcessTests
 {
     [Fact]
@@ -29,7 +30,7 @@ public sealed class ServerProcessTests
     }
 
     [Fact]
-    public async Task A_session_killed_from_outside_has_expired()
+    public async Task Session_closed_from_another_connection_is_reported_as_expired()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });

@@ -5,17 +5,18 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>One session over several connections: kept, moved, ended.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class SessionTests(ApacheFixture zookeeper)
+/// <summary>Resuming, moving and ending a session across connections.</summary>
+public abstract class SessionTests(ZooKeeperFixture zookeeper)
 {
+    private ZooKeeperFixture Fixture => zookeeper;
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_session_and_its_ephemeral_nodes_survive_a_cut(bool reset)
+    public async Task Session_and_its_ephemeral_znodes_survive_a_disconnect(bool reset)
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         long session = client.SessionId;
 
@@ -29,9 +30,9 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     [Fact]
     public async Task A_session_moves_to_another_server_when_its_own_is_gone()
     {
-        using ZooKeeperProxy first = zookeeper.NewProxy();
-        using ZooKeeperProxy second = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(first, second));
+        using ZooKeeperProxy first = Fixture.NewProxy();
+        using ZooKeeperProxy second = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(first, second));
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         long session = client.SessionId;
         (ZooKeeperProxy used, ZooKeeperProxy other) = first.Connects.Count > 0 ? (first, second) : (second, first);
@@ -44,10 +45,10 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P1_The_numbers_of_requests_rise_over_the_whole_session()
+    public async Task Xids_keep_increasing_across_reconnects()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         for (int round = 0; round < 4; round++)
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => client.ExistsAsync("/")));
@@ -63,10 +64,10 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P2_The_newest_zxid_of_replies_is_sent_on_reconnect()
+    public async Task Reconnect_sends_the_highest_zxid_of_any_reply()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         Stat? created = (await client.CreateAsync("/n")).Stat;
         Assert.Equal(created?.CreatedZxid, proxy.HighestReplyZxid);
 
@@ -77,30 +78,30 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P2_The_zxid_of_a_notification_is_not_sent_on_reconnect()
+    public async Task Reconnect_ignores_the_zxid_of_a_notification()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });
         Watched<Stat?> watched = await client.WatchExistsAsync("/zxid-of-a-notification");
         long seen = proxy.HighestReplyZxid;
 
-        // As servers from 3.9.0 on send them: with the zxid of the change, here far ahead of every reply.
+        // Since 3.9.0 a notification carries the zxid of its change. This one is far ahead of every reply.
         byte[] path = "/zxid-of-a-notification"u8.ToArray();
         byte[] frame = [.. TestVectorTests.Hex("00000000 ffffffff 7000000000000000 00000000 00000001 00000003 00000017"), .. path];
         BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));
         proxy.Inject(frame);
         await Eventually.CompletesAsync("the watch reports", watched.Watch.Changed);
         await proxy.CutAsync(client);
-        await Eventually.CompletesAsync("the session goes on", client.SyncAsync("/"));
+        await Eventually.CompletesAsync("the session is resumed", client.SyncAsync("/"));
 
         Assert.Equal([0, seen], proxy.Connects.Select(connect => connect.LastZxidSeen));
     }
 
     [Fact]
-    public async Task P3_A_server_that_answers_with_another_session_has_lost_ours()
+    public async Task Different_session_id_in_the_connect_response_expires_the_session()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.SyncAsync("/");
         _ = proxy.RewriteNextConnectResponse(response =>
         {
@@ -115,14 +116,14 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P4_SessionMoved_in_a_reply_refuses_the_request_and_reconnects()
+    public async Task SessionMoved_reply_fails_the_request_and_reconnects()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.SyncAsync("/");
         _ = proxy.RewriteNextReply(WithError(ErrorCode.SessionMoved), RequestKind.Create2);
 
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => client.CreateAsync("/n"));
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => client.CreateAsync("/n"));
 
         Assert.Equal(ErrorCode.SessionMoved, refused.Code);
         await Eventually.TrueAsync("the client has reconnected", () => proxy.Connects.Count == 2);
@@ -130,12 +131,12 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P4_SessionMoved_inside_a_transaction_reconnects_too()
+    public async Task SessionMoved_inside_a_transaction_result_reconnects()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.SyncAsync("/");
-        // Header without an error, one part of type -1 with code -118, the end.
+        // The reply header has no error. The body is one result of type -1 with code -118 (SessionMoved), then the end marker.
         byte[] body = TestVectorTests.Hex("ffffffff 00 ffffff8a ffffff8a ffffffff 01 ffffffff");
         _ = proxy.RewriteNextReply(reply => [.. reply[..16], .. body], RequestKind.Multi);
 
@@ -149,40 +150,40 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     [Fact]
     public async Task A_reply_that_says_expired_ends_the_session()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.SyncAsync("/");
         _ = proxy.RewriteNextReply(WithError(ErrorCode.SessionExpired));
 
-        await Assert.ThrowsAsync<RequestRefusedException>(() => client.ExistsAsync("/"));
+        await Assert.ThrowsAsync<RequestRejectedException>(() => client.ExistsAsync("/"));
 
         await Eventually.TrueAsync("the session has expired", () => client.Status.End == SessionEnd.Expired);
     }
 
     [Fact]
-    public async Task P12_A_refused_authentication_ends_the_session_for_good()
+    public async Task Authentication_error_in_a_reply_ends_the_session()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.SyncAsync("/");
         _ = proxy.RewriteNextReply(WithError(ErrorCode.SessionClosedRequireSaslAuth));
 
-        await Assert.ThrowsAsync<RequestRefusedException>(() => client.ExistsAsync("/"));
+        await Assert.ThrowsAsync<RequestRejectedException>(() => client.ExistsAsync("/"));
 
         await Eventually.TrueAsync("the session has ended", () => client.Status.End == SessionEnd.AuthenticationFailed);
         Assert.Single(proxy.Connects);
     }
 
     [Fact]
-    public async Task An_expired_session_refuses_what_waits_and_what_comes_later()
+    public async Task Session_expiry_fails_queued_and_later_requests()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         proxy.Refuse();
         await proxy.CutAsync(client);
         Task<Stat?> waiting = client.ExistsAsync("/e");
-        await zookeeper.Server.KillSessionAsync(client);
+        await Fixture.Server.KillSessionAsync(client);
 
         proxy.Admit();
 
@@ -194,10 +195,10 @@ public sealed class SessionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Following_the_status_shows_every_phase_of_a_session()
+    public async Task Status_chain_records_every_state_change()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         SessionStatus first = client.Status;
         await client.SyncAsync("/");
         await proxy.CutAsync(client);
@@ -215,19 +216,26 @@ public sealed class SessionTests(ApacheFixture zookeeper)
         Assert.Equal(2, states.Count(state => state == SessionState.Connected));
     }
 
-    [Fact]
-    public async Task The_server_clamps_the_timeout_and_the_client_takes_over_what_it_got()
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync() with { SessionTimeout = TimeSpan.FromMinutes(5) });
-        await client.WhenConnectedAsync();
-
-        Assert.Equal(TimeSpan.FromSeconds(60), client.SessionTimeout);
-    }
-
     private static Func<byte[], byte[]> WithError(ErrorCode code) =>
         reply =>
         {
             BinaryPrimitives.WriteInt32BigEndian(reply.AsSpan(12), (int)code);
             return reply[..16];
         };
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : SessionTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : SessionTests(zookeeper)
+    {
+        [Fact]
+        public async Task SessionTimeout_reports_the_value_clamped_by_the_server()
+        {
+            await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync() with { SessionTimeout = TimeSpan.FromMinutes(5) });
+            await client.WhenConnectedAsync();
+
+            Assert.Equal(TimeSpan.FromSeconds(60), client.SessionTimeout);
+        }
+    }
 }

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>Run alone: they take the thread pool away from everybody in the process.</summary>
+/// <summary>Tests that block the whole thread pool, and so cannot run in parallel with others.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class StarvedThreadPool
 {
@@ -14,9 +14,9 @@ public sealed class StarvedThreadPool
 public sealed class StarvationTests
 {
     [Fact]
-    public async Task P8_A_session_outlives_its_timeout_while_the_thread_pool_is_blocked()
+    public async Task Session_survives_thread_pool_starvation()
     {
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
+        await using var server = new InMemoryTestServer();
         using var proxy = new ZooKeeperProxy(server.Port);
         var options = new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(1) };
         await using var client = new ZooKeeperClient(options);
@@ -36,11 +36,11 @@ public sealed class StarvationTests
                     })
                 ),
         ];
-        // On this thread, since the pool could not be asked: three session timeouts of pings, and a reconnect in between.
-        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 5, TimeSpan.FromSeconds(30)), "pings go on");
+        // Spin on this thread, because the pool is blocked. Ten pings span three session timeouts; force a reconnect halfway.
+        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 5, TimeSpan.FromSeconds(30)), "pings continue");
         proxy.Cut();
         Assert.True(SpinWait.SpinUntil(() => proxy.Connects.Count >= 2, TimeSpan.FromSeconds(30)), "the client reconnects");
-        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 10, TimeSpan.FromSeconds(30)), "pings go on after the reconnect");
+        Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 10, TimeSpan.FromSeconds(30)), "pings continue after the reconnect");
         Assert.True(Volatile.Read(ref blocked) < blockers.Length, "the pool was blocked all the time");
 
         release.Set();

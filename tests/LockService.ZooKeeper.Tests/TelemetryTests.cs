@@ -6,9 +6,9 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>What operators see: the meter and the activities, both named <c>LockService.ZooKeeper</c>.</summary>
-[Collection(LonelyZooKeeper.Name)]
-public sealed class TelemetryTests(ApacheFixture zookeeper)
+/// <summary>The client's metrics and trace spans.</summary>
+[Collection(IsolatedZooKeeper.Name)]
+public sealed class TelemetryTests(ZooKeeperFixture zookeeper)
 {
     private const string Name = "LockService.ZooKeeper";
 
@@ -19,7 +19,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
         await client.CreateAsync("/n");
-        await Assert.ThrowsAsync<RequestRefusedException>(() => client.CreateAsync("/n"));
+        await Assert.ThrowsAsync<RequestRejectedException>(() => client.CreateAsync("/n"));
         TransactionResult refused = await client.CommitAsync(new Transaction().Check("/missing", 3));
 
         Assert.False(refused.Committed);
@@ -27,9 +27,9 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
             m.Value is > 0 and < 60 && m.Tags == "operation=Create2,outcome=Done"
         );
         Assert.Contains(meter.Of("zookeeper.client.request.duration"), m =>
-            m.Tags == "operation=Create2,outcome=Refused,error.type=NodeExists"
+            m.Tags == "operation=Create2,outcome=Rejected,error.type=NodeExists"
         );
-        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m => m.Tags == "operation=Multi,outcome=Refused,error.type=NoNode");
+        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m => m.Tags == "operation=Multi,outcome=Rejected,error.type=NoNode");
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Sessions_watches_and_requests_under_way_are_counted_while_they_last()
+    public async Task Gauges_track_sessions_watches_and_in_flight_requests()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
@@ -79,7 +79,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_request_is_an_activity_below_the_callers_and_never_names_a_path()
+    public async Task Request_span_is_a_child_of_the_current_activity_and_contains_no_path()
     {
         var stopped = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener
@@ -94,7 +94,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         caller.Start();
 
         await client.CreateAsync("/secret");
-        await Assert.ThrowsAsync<RequestRefusedException>(() => client.DeleteAsync("/secret", version: 9));
+        await Assert.ThrowsAsync<RequestRejectedException>(() => client.DeleteAsync("/secret", version: 9));
 
         Assert.Same(caller, Activity.Current);
         Activity[] own = [.. stopped.Where(activity => activity.ParentSpanId == caller.SpanId)];
@@ -105,7 +105,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         Assert.DoesNotContain(own.SelectMany(activity => activity.TagObjects), tag => $"{tag.Value}".Contains('/'));
     }
 
-    /// <summary>All measurements of the client's meter.</summary>
+    /// <summary>Records all measurements of the client's meter.</summary>
     private sealed class MeterRecorder : IDisposable
     {
         private readonly ConcurrentQueue<(string Instrument, double Value, string Tags)> _measurements = new();
@@ -130,7 +130,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         internal (string Instrument, double Value, string Tags)[] Of(string instrument) =>
             [.. _measurements.Where(m => m.Instrument == instrument)];
 
-        /// <summary>The present value of an instrument that has to be asked.</summary>
+        /// <summary>Returns the current value of an observable instrument.</summary>
         internal double Observe(string instrument, string tags = "")
         {
             int before = Of(instrument).Length;
@@ -151,9 +151,9 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
     }
 }
 
-/// <summary>A server of its own, and no other test at the same time: the meter is one for the process.</summary>
+/// <summary>Tests that have their own server and run alone, because the meter is shared by the whole process.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class LonelyZooKeeper : ICollectionFixture<ApacheFixture>
+public sealed class IsolatedZooKeeper : ICollectionFixture<ZooKeeperFixture>
 {
     public const string Name = "alone in the process";
 }

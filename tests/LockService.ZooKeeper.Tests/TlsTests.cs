@@ -10,12 +10,13 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>N14: encrypted, to the right server, or not at all.</summary>
+/// <summary>TLS connections. The client must verify the server, and must never fall back to plaintext.</summary>
 [Collection(SecureZooKeeper.Name)]
+[Trait("Category", "Integration")]
 public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task A_session_over_TLS_with_certificates_on_both_sides()
+    public async Task Session_works_over_mutual_TLS()
     {
         await using var client = new ZooKeeperClient(zookeeper.SecureOptions());
         string path = zookeeper.NewPath();
@@ -40,14 +41,14 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
 
         Assert.NotNull(await client.GetDataAsync(path));
         Assert.Contains(new ClientIdentity("x509", "CN=tester"), await client.WhoAmIAsync());
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() => nobody.GetDataAsync(path));
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() => nobody.GetDataAsync(path));
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
     }
 
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public async Task Both_versions_carry_many_requests_at_once_and_a_session_over_a_cut(SslProtocols protocols)
+    public async Task Pipelining_and_reconnects_work_over_TLS_1_2_and_1_3(SslProtocols protocols)
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
@@ -62,13 +63,13 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         await Task.WhenAll(Enumerable.Range(0, 200).Select(i => client.CreateAsync($"{path}/{i}", data)));
         await proxy.CutAsync(client);
 
-        NodeChildren? children = await Eventually.CompletesAsync("the session goes on", client.GetChildrenAsync(path));
+        NodeChildren? children = await Eventually.CompletesAsync("the session is resumed", client.GetChildrenAsync(path));
         Assert.Equal(200, children!.Names.Count);
         Assert.Equal(session, client.SessionId);
     }
 
     [Fact]
-    public async Task An_address_is_verified_like_a_name()
+    public async Task IP_address_is_verified_against_the_certificate()
     {
         ZooKeeperOptions options = zookeeper.SecureOptions() with
         {
@@ -80,11 +81,11 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public Task A_server_with_the_name_of_another_is_refused() =>
+    public Task Certificate_with_the_wrong_host_name_is_rejected() =>
         IsRefusedAsync(zookeeper.Authority.IssueServerElsewhere(), zookeeper.Tls, "RemoteCertificateNameMismatch");
 
     [Fact]
-    public async Task Another_name_is_accepted_if_the_options_expect_it()
+    public async Task ServerName_overrides_the_expected_host_name()
     {
         using X509Certificate2 certificate = zookeeper.Authority.IssueServerElsewhere();
         using var front = new TlsFront(zookeeper.Server.Port, certificate, SslProtocols.Tls13);
@@ -95,11 +96,11 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public Task A_server_whose_certificate_has_expired_is_refused() =>
+    public Task Expired_server_certificate_is_rejected() =>
         IsRefusedAsync(zookeeper.Authority.IssueExpiredServer(), zookeeper.Tls, "NotTimeValid");
 
     [Fact]
-    public async Task A_server_of_another_authority_is_refused()
+    public async Task Certificate_from_an_untrusted_CA_is_rejected()
     {
         using var other = new CertificateAuthority();
 
@@ -107,17 +108,17 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public Task An_authority_that_the_system_does_not_trust_is_refused_without_own_authorities() =>
+    public Task System_trust_store_is_used_when_no_CA_is_configured() =>
         IsRefusedAsync(zookeeper.Authority.IssueServer(), new TlsOptions(), "PartialChain");
 
     [Fact]
-    public Task A_certificate_for_clients_is_no_certificate_for_a_server() =>
+    public Task Client_certificate_is_rejected_as_a_server_certificate() =>
         IsRefusedAsync(zookeeper.Authority.IssueClient("localhost"), zookeeper.Tls with { ServerName = "localhost" }, "NotValidForUsage");
 
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public async Task A_server_that_wants_a_certificate_refuses_a_client_without(SslProtocols protocols)
+    public async Task TLS_proxy_that_requires_a_client_certificate_rejects_a_client_without_one(SslProtocols protocols)
     {
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
         using var front = new TlsFront(zookeeper.Server.Port, certificate, protocols, clientsFrom: zookeeper.Authority);
@@ -129,7 +130,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task ZooKeeper_refuses_a_client_without_a_certificate()
+    public async Task ZooKeeper_rejects_a_client_without_a_certificate()
     {
         string failure = await FailureAsync(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { ClientCertificate = null } });
 
@@ -137,7 +138,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_client_certificate_that_was_disposed_of_ends_no_more_than_the_attempt()
+    public async Task Disposed_client_certificate_fails_the_attempt_but_not_the_session()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
@@ -150,7 +151,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         gone.Dispose();
         await proxy.CutAsync(client);
 
-        await Eventually.TrueAsync("it is told", () =>
+        await Eventually.TrueAsync("the failure is reported", () =>
             client.Status.Failure?.StartsWith("TLS with 'localhost' failed", StringComparison.Ordinal) ?? false
         );
         Assert.Equal(SessionState.Connecting, client.Status.State);
@@ -182,7 +183,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task ZooKeepers_port_without_TLS_refuses_a_client_with_it()
+    public async Task TLS_client_fails_on_a_plaintext_port()
     {
         string failure = await FailureAsync(SecureZooKeeperFixture.OptionsFor(zookeeper.Server.Port, zookeeper.Tls));
 
@@ -190,7 +191,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task ZooKeepers_TLS_port_refuses_a_client_without_it()
+    public async Task Plaintext_client_fails_on_a_TLS_port()
     {
         string failure = await FailureAsync(SecureZooKeeperFixture.OptionsFor(zookeeper.Server.SecurePort, tls: null));
 
@@ -198,7 +199,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_server_that_never_answers_the_handshake_is_left_in_time_and_a_close_does_not_wait_for_it()
+    public async Task Stalled_TLS_handshake_times_out_and_does_not_block_Dispose()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -222,7 +223,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_black_hole_is_noticed_as_without_TLS()
+    public async Task Black_hole_is_detected_over_TLS()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
@@ -242,14 +243,14 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public void Versions_with_known_holes_are_not_possible() =>
+    public void SslProtocols_None_is_rejected() =>
         Assert.Throws<ArgumentOutOfRangeException>(() =>
             new ZooKeeperClient(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { Protocols = SslProtocols.None } })
         );
 
     private static int PortOf(ZooKeeperProxy proxy) => ConnectString.Parse(proxy.ConnectString).Servers[0].Port;
 
-    /// <summary>The client refuses that certificate, says why, and has sent nothing.</summary>
+    /// <summary>Asserts that the client rejects the certificate for the given reason and never completes a handshake.</summary>
     private async Task IsRefusedAsync(X509Certificate2 certificate, TlsOptions tls, string reason)
     {
         using X509Certificate2 presented = certificate;
@@ -261,14 +262,14 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         Assert.Equal(0, front.Established);
     }
 
-    /// <summary>What the status and the log say of a connection that does not come about.</summary>
+    /// <summary>Waits for a connection failure, asserts that it is logged, and returns its message.</summary>
     private static async Task<string> FailureAsync(ZooKeeperOptions options, Func<bool>? repeated = null)
     {
         var log = new RecordingLogger<ZooKeeperClient>();
         await using var client = new ZooKeeperClient(options, log);
         Task<Stat?> waiting = client.ExistsAsync("/");
 
-        await Eventually.TrueAsync("a failure is told", () => client.Status.Failure is not null);
+        await Eventually.TrueAsync("the failure is reported", () => client.Status.Failure is not null);
 
         await Eventually.TrueAsync("it is tried again", repeated ?? (() => true));
         string failure = client.Status.Failure!;

@@ -3,13 +3,12 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class TransactionTests(ApacheFixture zookeeper)
+public abstract class TransactionTests(ZooKeeperFixture zookeeper)
 {
     private static readonly byte[] s_data = [1];
 
     [Fact]
-    public async Task All_parts_happen_at_one_zxid_and_see_each_other()
+    public async Task Operations_share_one_zxid_and_see_the_effects_of_earlier_operations()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/marker");
@@ -38,7 +37,7 @@ public sealed class TransactionTests(ApacheFixture zookeeper)
     [InlineData(0, ErrorCode.BadVersion)]
     [InlineData(1, ErrorCode.NodeExists)]
     [InlineData(2, ErrorCode.NoNode)]
-    public async Task One_refused_part_refuses_all_and_is_named(int failing, ErrorCode code)
+    public async Task Failed_operation_rolls_back_the_transaction_and_reports_its_index(int failing, ErrorCode code)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
@@ -58,7 +57,7 @@ public sealed class TransactionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_failed_check_refuses_the_transaction()
+    public async Task Failed_check_rolls_back_the_transaction()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
@@ -95,7 +94,7 @@ public sealed class TransactionTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_transaction_may_be_committed_again_as_another_one()
+    public async Task Same_transaction_can_be_committed_twice()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         Transaction transaction = new Transaction().Create("/n-", default, CreateMode.PersistentSequential);
@@ -105,4 +104,10 @@ public sealed class TransactionTests(ApacheFixture zookeeper)
 
         Assert.Equal("/n-0000000001", second.Parts[0].Path);
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : TransactionTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : TransactionTests(zookeeper);
 }

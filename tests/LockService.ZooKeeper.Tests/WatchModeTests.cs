@@ -4,18 +4,17 @@ using Xunit;
 namespace LockService.ZooKeeper.Tests;
 
 /// <summary>
-/// One-shot and persistent watches of one path, of which servers from 3.6 to 3.8 keep only the last mode (ZOOKEEPER-4466): whichever
-/// came first, neither silences the other, also after a reconnect.
+/// One-shot and persistent watches on the same path. Servers 3.6 to 3.8 keep only the last mode registered (ZOOKEEPER-4466), but both
+/// watches must work in either order, including after a reconnect.
 /// </summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class WatchModeTests(ApacheFixture zookeeper)
+public abstract class WatchModeTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
     [InlineData(WatchScope.Node, false)]
     [InlineData(WatchScope.Node, true)]
     [InlineData(WatchScope.Subtree, false)]
     [InlineData(WatchScope.Subtree, true)]
-    public async Task One_shot_watches_set_after_a_persistent_one_fire_and_it_goes_on(WatchScope scope, bool reconnect)
+    public async Task One_shot_watches_set_after_a_persistent_watch_do_not_replace_it(WatchScope scope, bool reconnect)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -50,7 +49,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
     [InlineData(WatchScope.Node, true)]
     [InlineData(WatchScope.Subtree, false)]
     [InlineData(WatchScope.Subtree, true)]
-    public async Task One_shot_watches_set_before_a_persistent_one_fire_and_it_goes_on(WatchScope scope, bool reconnect)
+    public async Task One_shot_watches_set_before_a_persistent_watch_still_fire(WatchScope scope, bool reconnect)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -77,7 +76,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_read_that_relied_on_a_persistent_watch_which_was_refused_is_told_to_look_again()
+    public async Task One_shot_watch_fires_if_the_persistent_watch_covering_it_is_rejected()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -86,7 +85,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
         proxy.Stall(ProxyDirections.ToClient);
         Task<PersistentWatch> refused = client.AddWatchAsync("/n", WatchScope.Node);
         Task<Watched<NodeData>?> read = client.WatchDataAsync("/n");
-        await Eventually.TrueAsync("both are on their way", () => proxy.Requests.Any(request => request.Kind == RequestKind.GetData));
+        await Eventually.TrueAsync("both requests were sent", () => proxy.Requests.Any(request => request.Kind == RequestKind.GetData));
         proxy.Resume();
 
         await Refused.WithAsync(ErrorCode.ThrottledOp, "/n", refused);
@@ -94,7 +93,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_read_that_relied_on_a_persistent_watch_which_is_removed_meanwhile_is_told_to_look_again()
+    public async Task One_shot_watch_fires_if_the_persistent_watch_covering_it_is_removed_concurrently()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -103,7 +102,9 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
         proxy.Stall(ProxyDirections.ToClient);
         Task<Watched<NodeData>?> read = client.WatchDataAsync("/n");
         Task removed = persistent.RemoveAsync();
-        await Eventually.TrueAsync("both are on their way", () => proxy.Requests.Any(request => request.Kind == RequestKind.RemoveWatches));
+        await Eventually.TrueAsync("both requests were sent", () =>
+            proxy.Requests.Any(request => request.Kind == RequestKind.RemoveWatches)
+        );
         proxy.Resume();
 
         await removed;
@@ -131,4 +132,10 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
 
     private static async Task AssertFires(WatchEventType expected, Watch watch) =>
         Assert.Equal(expected, (await Eventually.CompletesAsync($"the watch on {watch.Path} fires", watch.Changed)).Type);
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : WatchModeTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : WatchModeTests(zookeeper);
 }

@@ -3,12 +3,11 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>What becomes of watches when the connection they were set on is gone.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class WatchReconnectTests(ApacheFixture zookeeper)
+/// <summary>Restoring watches after a reconnect.</summary>
+public abstract class WatchReconnectTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task Watches_are_registered_again_and_report_what_happens_afterwards()
+    public async Task Restored_watches_fire_for_changes_after_the_reconnect()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -31,7 +30,7 @@ public sealed class WatchReconnectTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Changes_missed_while_away_are_reported_on_return()
+    public async Task Restored_watches_fire_for_changes_made_while_disconnected()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
@@ -65,7 +64,7 @@ public sealed class WatchReconnectTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P6_More_watches_than_fit_a_frame_are_registered_in_batches_before_any_request()
+    public async Task Many_watches_are_restored_in_batches_before_any_request()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -85,7 +84,7 @@ public sealed class WatchReconnectTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P6_Thousands_of_watches_of_every_kind_are_registered_in_batches_and_all_of_them_report()
+    public async Task Thousands_of_watches_of_every_type_are_restored_in_batches_and_all_fire()
     {
         const int each = 600;
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
@@ -121,7 +120,7 @@ public sealed class WatchReconnectTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_that_was_given_up_is_not_registered_again()
+    public async Task Disposed_watch_is_not_restored()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -160,4 +159,10 @@ public sealed class WatchReconnectTests(ApacheFixture zookeeper)
         WatchEvent seen = await Eventually.CompletesAsync($"the watch on {watch.Path} reports {expected}", watch.Changed);
         Assert.Equal(expected, seen.Type);
     }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : WatchReconnectTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : WatchReconnectTests(zookeeper);
 }

@@ -3,16 +3,19 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-/// <summary>The server keeps one entry for a connection and path: it may go only with the last watch that needs it.</summary>
-[Collection(SharedZooKeeper.Name)]
-public sealed class WatchRemovalTests(ApacheFixture zookeeper)
+/// <summary>
+/// The server keeps one registration per connection and path, so it must be removed only with the last watch that shares it.
+/// </summary>
+public abstract class WatchRemovalTests(ZooKeeperFixture zookeeper)
 {
+    private ZooKeeperFixture Fixture => zookeeper;
+
     [Theory]
     [InlineData(WatcherType.Data)]
     [InlineData(WatcherType.Children)]
-    public async Task The_last_one_shot_watch_of_its_kind_takes_the_servers_entry_with_it(WatcherType type)
+    public async Task Removing_the_last_one_shot_watch_of_a_type_removes_the_server_registration(WatcherType type)
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         await client.CreateAsync("/n");
         Watch first = await SetAsync(client, type);
         Watch second = await SetAsync(client, type);
@@ -29,9 +32,9 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_for_a_creation_counts_as_one_of_the_data()
+    public async Task Exist_watch_is_checked_and_removed_as_a_data_watch()
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         Watched<Stat?> missing = await client.WatchExistsAsync("/n");
         Assert.True(await client.HasWatchAsync("/n", WatcherType.Data));
 
@@ -43,10 +46,10 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_that_has_fired_or_was_removed_is_not_asked_for_again()
+    public async Task Removing_a_fired_or_removed_watch_sends_no_request()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         Watched<Stat?> fired = await client.WatchExistsAsync("/n");
         Watched<Stat?> removed = await client.WatchExistsAsync("/m");
         await client.CreateAsync("/n");
@@ -62,9 +65,9 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
     [Theory]
     [InlineData(WatchScope.Node)]
     [InlineData(WatchScope.Subtree)]
-    public async Task The_last_persistent_watch_of_a_path_takes_the_servers_entry_with_it(WatchScope scope)
+    public async Task Removing_the_last_persistent_watch_removes_the_server_registration(WatchScope scope)
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         PersistentWatch first = await client.AddWatchAsync("/n", scope);
         PersistentWatch second = await client.AddWatchAsync("/n", scope);
         await using var events = new EventReader(second);
@@ -84,7 +87,7 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
     [InlineData(WatchScope.Subtree)]
     public async Task Removing_a_one_shot_watch_leaves_the_persistent_one_of_its_path(WatchScope scope)
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         await client.CreateAsync("/n");
         Watch before = (await client.WatchDataAsync("/n"))!.Watch;
         using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
@@ -103,7 +106,7 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
     [Fact]
     public async Task Removing_a_persistent_watch_leaves_the_one_shot_ones_of_its_path()
     {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         await client.CreateAsync("/n");
         PersistentWatch persistent = await client.AddWatchAsync("/n", WatchScope.Node);
         Watch data = (await client.WatchDataAsync("/n"))!.Watch;
@@ -120,21 +123,11 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
         Assert.Equal(WatchEventType.NodeDataChanged, (await Eventually.CompletesAsync("the data's watch fires", data.Changed)).Type);
     }
 
-    [Theory]
-    [InlineData(WatcherType.Persistent)]
-    [InlineData(WatcherType.PersistentRecursive)]
-    public async Task A_server_before_3_9_does_not_know_the_types_of_persistent_watches(WatcherType type)
-    {
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-
-        await Refused.WithAsync(ErrorCode.MarshallingError, "/n", client.HasWatchAsync("/n", type));
-    }
-
     [Fact]
-    public async Task A_removal_cut_off_with_its_connection_leaves_nothing_behind()
+    public async Task Disconnect_during_removal_leaves_no_watch_on_the_server()
     {
-        using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
+        using ZooKeeperProxy proxy = Fixture.NewProxy();
+        await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
         PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
         _ = proxy.CutBeforeForwarding(RequestKind.RemoveWatches);
 
@@ -145,4 +138,21 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
 
     private static async Task<Watch> SetAsync(ZooKeeperClient client, WatcherType type) =>
         type == WatcherType.Data ? (await client.WatchDataAsync("/n"))!.Watch : (await client.WatchChildrenAsync("/n"))!.Watch;
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : WatchRemovalTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : WatchRemovalTests(zookeeper)
+    {
+        [Theory]
+        [InlineData(WatcherType.Persistent)]
+        [InlineData(WatcherType.PersistentRecursive)]
+        public async Task A_server_before_3_9_does_not_know_the_types_of_persistent_watches(WatcherType type)
+        {
+            await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
+
+            await Refused.WithAsync(ErrorCode.MarshallingError, "/n", client.HasWatchAsync("/n", type));
+        }
+    }
 }

@@ -4,11 +4,10 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests;
 
-[Collection(SharedZooKeeper.Name)]
-public sealed class WatchTests(ApacheFixture zookeeper)
+public abstract class WatchTests(ZooKeeperFixture zookeeper)
 {
     [Fact]
-    public async Task A_watch_on_a_missing_node_reports_its_creation_under_the_callers_path()
+    public async Task Exist_watch_reports_creation_with_the_path_relative_to_the_chroot()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         Watched<Stat?> missing = await client.WatchExistsAsync("/n");
@@ -69,7 +68,7 @@ public sealed class WatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task Several_watches_on_one_path_are_all_told()
+    public async Task All_watches_on_one_path_fire()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         Watched<Stat?>[] watched = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => client.WatchExistsAsync("/n")));
@@ -97,12 +96,12 @@ public sealed class WatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P13_A_notification_that_nobody_waits_for_is_ignored()
+    public async Task Notification_for_a_disposed_watch_is_ignored()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using (Watch watch = (await client.WatchExistsAsync("/n")).Watch)
         {
-            // Forgotten on this side only: the server still reports the creation.
+            // Dispose removes the watch only locally, so the server still sends the notification.
         }
 
         await client.CreateAsync("/n");
@@ -112,16 +111,16 @@ public sealed class WatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P13_A_watch_whose_read_was_cancelled_leaves_nothing_behind()
+    public async Task Watch_of_a_cancelled_read_is_not_restored_after_a_reconnect()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.WhenConnectedAsync();
-        using var cancellation = new CancellationTokenSource();
+        using var cancellationToken = new CancellationTokenSource();
         proxy.Stall(ProxyDirections.ToClient);
-        Task<Watched<Stat?>> abandoned = client.WatchExistsAsync("/n", cancellation.Token);
-        await Eventually.TrueAsync("the request has left", () => proxy.Requests.Any(request => request.Kind == RequestKind.Exists));
-        await cancellation.CancelAsync();
+        Task<Watched<Stat?>> abandoned = client.WatchExistsAsync("/n", cancellationToken.Token);
+        await Eventually.TrueAsync("the request was sent", () => proxy.Requests.Any(request => request.Kind == RequestKind.Exists));
+        await cancellationToken.CancelAsync();
         await Assert.ThrowsAsync<RequestAbandonedException>(() => abandoned);
         proxy.Resume();
 
@@ -135,7 +134,7 @@ public sealed class WatchTests(ApacheFixture zookeeper)
     }
 
     [Fact]
-    public async Task P13_A_notification_of_a_kind_nobody_knows_is_logged_and_the_connection_goes_on()
+    public async Task Unknown_notification_type_is_logged_and_ignored()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         var log = new RecordingLogger<ZooKeeperClient>();
@@ -174,4 +173,10 @@ public sealed class WatchTests(ApacheFixture zookeeper)
 
     private static async Task AssertReports(WatchEvent expected, Watch watch) =>
         Assert.Equal(expected, await Eventually.CompletesAsync($"the watch on {watch.Path} reports", watch.Changed));
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper) : WatchTests(zookeeper), IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper) : WatchTests(zookeeper);
 }

@@ -1,23 +1,22 @@
 using LockService.Api.Problems;
-using LockService.Contracts;
 using LockService.Recipes;
 
 namespace LockService.Api.Access;
 
 /// <summary>
-/// The one place where permissions are checked: on every name that a request carries, wherever it carries it. Without authentication there are none,
-/// and everything is allowed.
+/// Checks permissions on every resource name in a request, whether it is in the path, query or body. If authentication is off, everything
+/// is allowed.
 /// </summary>
 internal static class AccessCheck
 {
-    /// <summary>Checks all that is known before the request is read: its route, and the names in its path.</summary>
-    /// <returns>False if the caller must first say who they are.</returns>
-    /// <exception cref="ProblemException">They may not do it.</exception>
+    /// <summary>Checks what is known before the body is read: the route and the name in the path.</summary>
+    /// <returns>False if the client must authenticate first.</returns>
+    /// <exception cref="ProblemException">The client lacks a required permission.</exception>
     internal static bool Admits(HttpContext context, AccessOptions options)
     {
         Endpoint? endpoint = context.GetEndpoint();
         RouteAccess? access = endpoint?.Metadata.GetMetadata<RouteAccess>();
-        if (access?.Area is { } area && options.Public.Contains(area))
+        if (access?.Area is { } area && options.PublicAreas.Contains(area))
         {
             return true;
         }
@@ -29,34 +28,34 @@ internal static class AccessCheck
 
         if (endpoint is not RouteEndpoint)
         {
-            // There is no such route, or not with this method, and that is what they are told.
+            // No endpoint matched, so let the request continue to its 404 or 405.
             return true;
         }
 
         return access is not null && AdmitsPath(context, caller, access);
     }
 
-    /// <summary>Checks what a request names besides its path.</summary>
+    /// <summary>Checks the permissions on resources that a request names outside its path.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="read">What has seen all names when it checked them.</param>
-    /// <exception cref="ProblemException">The caller may not do it.</exception>
-    internal static void Require(HttpContext context, RequestErrors read)
+    /// <param name="resources">The names and lease ids in its body or query.</param>
+    /// <exception cref="ProblemException">The client lacks a required permission.</exception>
+    internal static void Require(HttpContext context, RequestedResources resources)
     {
-        if (context.Caller is not { } caller || read is { Names.Count: 0, Leases.Count: 0 })
+        if (context.Caller is not { } caller || resources is { Names.Count: 0, LeaseIds.Count: 0 })
         {
             return;
         }
 
         RouteAccess access = context.GetEndpoint()!.Metadata.GetRequiredMetadata<RouteAccess>();
         Verb verb = access.VerbOf(context.Request.Method);
-        foreach (NamedResource one in read.Names)
+        foreach (NamedResource one in resources.Names)
         {
-            Require(caller, one.Verb is { } other ? Enum.Parse<Verb>(other, ignoreCase: true) : verb, one.Kind ?? access.Kind!, one.Name);
+            Require(caller, one.Verb ?? verb, one.Kind ?? access.Kind!, one.Name);
         }
 
-        foreach (string leaseId in read.Leases)
+        foreach (string leaseId in resources.LeaseIds)
         {
-            // The lease of a message does not tell its queue, but is one of the queue in the path, or of none.
+            // A message's lease id does not name its queue. It is only valid for the queue in the path, which has already been checked.
             if (LeasedResource.Of(leaseId) is var (kind, name))
             {
                 Require(caller, verb, kind, name);
@@ -64,8 +63,8 @@ internal static class AccessCheck
         }
     }
 
-    /// <summary>Checks one permission; the name <c>*</c> stands for all.</summary>
-    /// <exception cref="ProblemException">The caller does not have it.</exception>
+    /// <summary>Checks one permission. The name <c>*</c> requires the permission on all resources of the kind.</summary>
+    /// <exception cref="ProblemException">The client lacks a required permission.</exception>
     internal static void Require(HttpContext context, Verb verb, string kind, string name)
     {
         if (context.Caller is { } caller)
@@ -74,22 +73,22 @@ internal static class AccessCheck
         }
     }
 
-    /// <summary>Of the names with this beginning those that the caller may read, in the order of the names.</summary>
+    /// <summary>Returns the name patterns under a prefix that the client may read, in sorted order.</summary>
     internal static IReadOnlyList<NamePattern> ReadableNames(HttpContext context, string prefix) =>
         context.Caller is { } caller
             ? caller.Permissions.Readable(context.GetEndpoint()!.Metadata.GetRequiredMetadata<RouteAccess>().Kind!, prefix)
             : [new NamePattern(prefix, IsPrefix: true)];
 
-    /// <summary>Tells by name what the caller may read of a kind.</summary>
+    /// <summary>Returns a predicate for the names of one kind that the client may read.</summary>
     internal static Func<string, bool> Readable(HttpContext context, string kind) =>
         context.Caller is { } caller ? name => caller.Permissions.Allow(Verb.Read, kind, name) : _ => true;
 
-    /// <summary>Tells by kind and name where the caller may do this.</summary>
+    /// <summary>Returns a predicate for the kinds and names on which the client has this permission.</summary>
     internal static Func<string, string, bool> Allowed(HttpContext context, Verb verb) =>
         context.Caller is { } caller ? (kind, name) => caller.Permissions.Allow(verb, kind, name) : (_, _) => true;
 
-    /// <summary>Tells by kind and name what the caller may read, for lists of several kinds.</summary>
-    /// <exception cref="ProblemException">They may read nothing of any of these kinds.</exception>
+    /// <summary>Returns a predicate for the kinds and names that the client may read, to filter results that span several kinds.</summary>
+    /// <exception cref="ProblemException">The client may not read any resource of these kinds.</exception>
     internal static Func<string, string, bool> Readable(HttpContext context, IReadOnlyList<string> kinds) =>
         context.Caller is not { } caller || kinds.Any(kind => caller.Permissions.AllowSome(Verb.Read, kind))
             ? Allowed(context, Verb.Read)
@@ -105,7 +104,8 @@ internal static class AccessCheck
             isNamed = true;
         }
 
-        // Whoever may do it with some names is told of these only, or names them in the body. What tells about the service tells about everybody.
+        // Without a name in the path, a permission on some names is enough: lists are filtered, and names in the body are checked later.
+        // Service endpoints reveal data about all clients, so they require the permission on "*".
         if (!isNamed && (access.Kind == RouteAccess.Service || !caller.Permissions.AllowSome(verb, access.Kind!)))
         {
             Require(caller, verb, access.Kind!, "*");

@@ -1,46 +1,137 @@
+using System.ComponentModel.DataAnnotations;
+
 namespace LockService.Api.Access;
 
-/// <summary>How callers prove who they are. Without any of it nobody is asked: everybody is anonymous and may do everything.</summary>
-internal sealed record AccessOptions
+/// <summary>Authentication settings. Without a key file or token settings, every client is anonymous and has full access.</summary>
+internal sealed class AccessOptions : IValidatableObject
 {
-    /// <summary>The file of principals with their keys, certificates and permissions (<see cref="KeyRing"/>). Default: none.</summary>
-    public string? KeyFile { get; init; }
+    private const string NoArea = "none";
 
-    /// <summary>Which JSON Web Tokens are taken. Default: none.</summary>
-    public TokenOptions? Tokens { get; init; }
+    /// <summary>The file of principals with their API keys, certificates and permissions (<see cref="KeyRing"/>). Default: none.</summary>
+    public string? KeyFile { get; set; }
 
-    /// <summary>PEM file of the authorities whose client certificates are taken. Default: none.</summary>
-    public string? ClientAuthorityFile { get; init; }
+    /// <summary>The https address of the issuer of JSON Web Tokens, for OpenID Connect discovery. Default: none.</summary>
+    public string? TokenAuthority { get; set; }
 
-    /// <summary>What needs no authentication. Default: the probes, the contract's document and the console's page.</summary>
-    public IReadOnlySet<PublicArea> Public { get; init; } =
-        new HashSet<PublicArea> { PublicArea.Probes, PublicArea.Document, PublicArea.Console };
+    /// <summary>A JSON Web Key Set with the issuer's public keys, instead of <see cref="TokenAuthority"/>. Default: none.</summary>
+    public string? TokenKeyFile { get; set; }
 
-    /// <summary>Whether the service may be reached beyond this machine although it asks nobody who they are. Default: false.</summary>
-    public bool Anonymous { get; init; }
+    /// <summary>The issuer that tokens must name. Default: the issuer in the authority's discovery document.</summary>
+    public string? TokenIssuer { get; set; }
 
-    /// <summary>Whether callers are asked who they are.</summary>
-    internal bool IsOn => KeyFile is not null || Tokens is not null;
-}
-
-/// <summary>Which JSON Web Tokens are taken, and what is read from them.</summary>
-internal sealed record TokenOptions
-{
-    /// <summary>Where the issuer tells its keys, an https address. Default: none, which needs <see cref="KeyFile"/>.</summary>
-    public string? Authority { get; init; }
-
-    /// <summary>A file with the issuer's public keys, as JSON Web Key Set. Default: none, which needs <see cref="Authority"/>.</summary>
-    public string? KeyFile { get; init; }
-
-    /// <summary>The issuer that tokens must name. Default: what the authority says of itself.</summary>
-    public string? Issuer { get; init; }
-
-    /// <summary>The audience that tokens must name.</summary>
-    public required string Audience { get; init; }
+    /// <summary>The audience that tokens must name. Required with tokens; no default.</summary>
+    public string? TokenAudience { get; set; }
 
     /// <summary>The claim that names the principal. Default: <c>sub</c>.</summary>
-    public string NameClaim { get; init; } = "sub";
+    public string TokenNameClaim { get; set; } = "sub";
 
-    /// <summary>The claim with permissions, in the words of the file of principals. Default: <c>scope</c>.</summary>
-    public string PermissionsClaim { get; init; } = "scope";
+    /// <summary>The claim that lists permissions, in the syntax of the key file. Default: <c>scope</c>.</summary>
+    public string TokenPermissionsClaim { get; set; } = "scope";
+
+    /// <summary>A PEM file with the certificate authorities whose client certificates are accepted. Default: none.</summary>
+    public string? ClientAuthorityFile { get; set; }
+
+    /// <summary>Comma-separated <see cref="PublicArea"/>s that need no authentication, or <c>none</c>. Default: all but metrics.</summary>
+    public string Public { get; set; } = "probes,document,console";
+
+    /// <summary>Whether the service may listen on a non-loopback address without authentication. Default: false.</summary>
+    public bool Anonymous { get; set; }
+
+    /// <summary>Whether clients must authenticate.</summary>
+    internal bool IsOn => KeyFile is not null || AcceptsTokens;
+
+    internal bool AcceptsTokens => TokenAuthority is not null || TokenKeyFile is not null;
+
+    internal IReadOnlySet<PublicArea> PublicAreas => field ??= Setting.Split(Public).Select(ParseArea).OfType<PublicArea>().ToHashSet();
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        IEnumerable<ValidationResult?> errors =
+        [
+            CheckFile(nameof(KeyFile), KeyFile, bytes => PrincipalFile.Parse(bytes)),
+            CheckFile(nameof(TokenKeyFile), TokenKeyFile, bytes => TokenAuthentication.ReadKeys(bytes)),
+            CheckFile(nameof(ClientAuthorityFile), ClientAuthorityFile, bytes => CertificateAuthentication.ReadAuthorities(bytes)),
+            .. CheckTokens(),
+            .. CheckOthers(),
+        ];
+        return errors.OfType<ValidationResult>();
+    }
+
+    private IEnumerable<ValidationResult> CheckTokens()
+    {
+        if (!AcceptsTokens)
+        {
+            if (TokenAudience is not null || TokenIssuer is not null)
+            {
+                string name = TokenAudience is null ? nameof(TokenIssuer) : nameof(TokenAudience);
+                yield return Setting.Error(name, $"it has no effect without {nameof(TokenAuthority)} or {nameof(TokenKeyFile)}.");
+            }
+
+            yield break;
+        }
+
+        if (TokenAuthority is not null && TokenKeyFile is not null)
+        {
+            yield return Setting.Error(nameof(TokenKeyFile), $"it cannot be set together with {nameof(TokenAuthority)}.");
+        }
+
+        if (TokenAuthority is not null && !TokenAuthority.StartsWith("https://", StringComparison.Ordinal))
+        {
+            yield return Setting.Error(nameof(TokenAuthority), $"'{TokenAuthority}' does not begin with https://.");
+        }
+
+        if (TokenAudience is null)
+        {
+            yield return Setting.Error(
+                nameof(TokenAudience),
+                "it is missing. Without it, tokens issued for other services would be accepted."
+            );
+        }
+
+        if (TokenAuthority is null && TokenIssuer is null)
+        {
+            yield return Setting.Error(nameof(TokenIssuer), $"it is missing. It is required with {nameof(TokenKeyFile)}.");
+        }
+    }
+
+    private IEnumerable<ValidationResult> CheckOthers()
+    {
+        foreach (string word in Setting.Split(Public).Where(word => word != NoArea && ParseArea(word) is null))
+        {
+            yield return Setting.Error(nameof(Public), $"'{word}' is not one of probes, document, console, metrics, none.");
+        }
+
+        if (ClientAuthorityFile is not null && KeyFile is null)
+        {
+            yield return Setting.Error(
+                nameof(ClientAuthorityFile),
+                $"it has no effect without {nameof(KeyFile)}, which maps certificates to principals."
+            );
+        }
+
+        if (Anonymous && IsOn)
+        {
+            yield return Setting.Error(nameof(Anonymous), "it cannot be true when authentication is configured.");
+        }
+    }
+
+    private static ValidationResult? CheckFile(string name, string? path, Action<byte[]> parse)
+    {
+        try
+        {
+            if (path is not null)
+            {
+                parse(FileReloader.ReadBytes(path));
+            }
+
+            return ValidationResult.Success;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        {
+            return Setting.Error(name, e.Message);
+        }
+    }
+
+    private static PublicArea? ParseArea(string word) =>
+        Enum.TryParse(word, ignoreCase: true, out PublicArea area) && Enum.IsDefined(area) ? area : null;
 }

@@ -3,79 +3,67 @@ using LockService.Api.Problems;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;
 
-/// <summary>Has the framework ask callers who they are, and ask <see cref="AccessCheck"/> what they may do.</summary>
+/// <summary>Sets up ASP.NET Core authentication, and authorization through <see cref="AccessCheck"/>.</summary>
 internal static class AccessSetup
 {
-    internal static void AddAccess(this WebApplicationBuilder builder, AccessOptions options)
+    /// <summary>Registers all authentication schemes. <see cref="SchemeOf"/> selects only among those that are configured.</summary>
+    internal static void AddAccess(this WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<ResourceKinds>();
-        if (!options.IsOn)
-        {
-            return;
-        }
+        builder.Services.AddSingleton<ScheduleAuthorization>();
+        builder.Services.AddSingleton<CredentialFiles>();
 
-        // Not AddAuthentication, which makes keys for cookies and keeps them in a file.
+        // AddAuthentication would also add data protection, which writes a key file that this service does not need.
         builder.Services.AddAuthenticationCore(authentication => authentication.DefaultScheme = KeyAuthentication.SchemeName);
         builder.Services.TryAddSingleton(UrlEncoder.Default);
         var authentication = new AuthenticationBuilder(builder.Services);
         authentication.AddScheme<AuthenticationSchemeOptions, KeyAuthentication>(KeyAuthentication.SchemeName, keys =>
         {
-            keys.ForwardDefaultSelector = context => SchemeOf(context, options);
+            keys.ForwardDefaultSelector = SchemeOf;
             keys.ForwardChallenge = KeyAuthentication.SchemeName;
             keys.ForwardForbid = KeyAuthentication.SchemeName;
         });
-        if (options.KeyFile is { } file)
-        {
-            builder.Services.AddReloadedFile<KeyRing>(file, KeyRing.Read);
-        }
-
-        if (options.Tokens is { } tokens)
-        {
-            authentication.AddTokens(tokens);
-        }
-
-        if (options.ClientAuthorityFile is { } authority)
-        {
-            authentication.AddCertificates(authority);
-        }
-
+        authentication.AddTokens();
+        authentication.AddCertificates();
         builder
             .Services.AddAuthorizationBuilder()
             .SetFallbackPolicy(
                 new AuthorizationPolicyBuilder()
-                    .RequireAssertion(asked => AccessCheck.Admits((HttpContext)asked.Resource!, options))
+                    .RequireAssertion(asked =>
+                        asked.Resource is HttpContext context && AccessCheck.Admits(context, OptionsOf(context.RequestServices))
+                    )
                     .Build()
             );
     }
 
-    /// <summary>Finds out who asks, and refuses nobody: what comes next counts what callers send, whoever they are.</summary>
-    internal static void UseIdentities(this WebApplication app, AccessOptions options)
+    /// <summary>Authenticates the client but rejects nothing yet, so that the quota middleware also counts unauthenticated requests.</summary>
+    internal static void UseIdentities(this WebApplication app)
     {
-        if (!options.IsOn)
-        {
-            return;
-        }
-
-        // Unless these say that they are there, the framework puts both in front of everything.
+        // Without these flags, WebApplication would add both middlewares at the start of the pipeline.
         IDictionary<string, object?> properties = ((IApplicationBuilder)app).Properties;
         properties["__AuthenticationMiddlewareSet"] = true;
         properties["__AuthorizationMiddlewareSet"] = true;
-        ReloadedFile<KeyRing>? keys = app.Services.GetService<ReloadedFile<KeyRing>>();
-        app.UseWhen(context => !IsKnownByKey(context, keys), others => others.UseAuthentication());
+        if (OptionsOf(app.Services).IsOn)
+        {
+            CredentialFiles files = app.Services.GetRequiredService<CredentialFiles>();
+            app.UseWhen(context => !IsKnownByKey(context, files), others => others.UseAuthentication());
+        }
     }
 
-    /// <summary>Between routing and the endpoints: whoever is refused does not get further.</summary>
-    internal static void UsePermissions(this WebApplication app, AccessOptions options)
+    /// <summary>Enforces permissions. Must run between routing and the endpoints.</summary>
+    internal static void UsePermissions(this WebApplication app)
     {
+        AccessOptions options = OptionsOf(app.Services);
         if (!options.IsOn)
         {
             return;
         }
 
-        app.UseWhen(context => !AccessCheck.Admits(context, options), strangers => strangers.UseAuthorization());
+        app.UseWhen(context => !AccessCheck.Admits(context, options), unauthenticated => unauthenticated.UseAuthorization());
         app.Use(
             (context, next) =>
                 context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
@@ -84,34 +72,14 @@ internal static class AccessSetup
         );
     }
 
-    /// <summary>Has a file read again and again while the service runs.</summary>
-    /// <param name="services">The services.</param>
-    /// <param name="path">The file.</param>
-    /// <param name="read">See <see cref="ReloadedFile{T}"/>.</param>
-    /// <param name="key">Tells it apart if there are several with such content.</param>
-    internal static void AddReloadedFile<T>(
-        this IServiceCollection services,
-        string path,
-        Func<byte[], T?, TimeProvider, T> read,
-        string? key = null
-    )
-        where T : class
-    {
-        services.AddKeyedSingleton(key, (provider, _) =>
-            new ReloadedFile<T>(
-                path,
-                read,
-                provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<ILogger<ReloadedFile<T>>>()
-            )
-        );
-        services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ReloadedFile<T>>(key));
-    }
+    private static AccessOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<AccessOptions>>().Value;
 
-    /// <summary>Most requests come with a key that is in order. The framework's way through handlers, which all others go, takes longer.</summary>
-    private static bool IsKnownByKey(HttpContext context, ReloadedFile<KeyRing>? keys)
+    /// <summary>
+    /// A fast path for a valid API key, the most common credential. All other requests go through the slower authentication handlers.
+    /// </summary>
+    private static bool IsKnownByKey(HttpContext context, CredentialFiles files)
     {
-        if (keys?.Content.FindKey(KeyAuthentication.CredentialOf(context)) is not { } credential)
+        if (files.Principals?.FindKey(KeyAuthentication.CredentialOf(context)) is not { } credential)
         {
             return false;
         }
@@ -120,20 +88,24 @@ internal static class AccessSetup
         return true;
     }
 
-    /// <summary>Whose handler looks at the request; null for that of keys. A token has two dots, a key one.</summary>
-    private static string? SchemeOf(HttpContext context, AccessOptions options)
+    /// <summary>The scheme that handles the request; null for API keys. A JSON Web Token has two dots, an API key has one.</summary>
+    private static string? SchemeOf(HttpContext context)
     {
+        AccessOptions options = OptionsOf(context.RequestServices);
         ReadOnlySpan<char> credential = KeyAuthentication.CredentialOf(context);
-        return credential.IsEmpty
-            ? options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null
-                ? CertificateAuthentication.SchemeName
-                : null
-            : options.Tokens is not null && credential.Count('.') == 2
-                ? TokenAuthentication.SchemeName
-                : null;
+        if (credential.IsEmpty)
+        {
+            bool hasCertificate = options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null;
+            return hasCertificate ? CertificateAuthentication.SchemeName : null;
+        }
+
+        return options.AcceptsTokens && credential.Count('.') == 2 ? TokenAuthentication.SchemeName : null;
     }
 
-    /// <summary>Disconnects callers that still wait or follow events when their permission has ended. They come again, and are told why.</summary>
+    /// <summary>
+    /// Aborts a waiting request or an event stream when its credential or permission is withdrawn. The client gets 401 or 403 when it
+    /// reconnects.
+    /// </summary>
     private static async Task EndWithPermissionAsync(HttpContext context, RequestDelegate next, CancellationToken ended)
     {
         using CancellationTokenRegistration registration = ended.UnsafeRegister(static request => ((HttpContext)request!).Abort(), context);

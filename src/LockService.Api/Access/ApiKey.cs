@@ -5,8 +5,8 @@ using System.Text;
 namespace LockService.Api.Access;
 
 /// <summary>
-/// A key as callers show it: an id, which is no secret, a dot, and 32 random bytes as base64url. The service knows the SHA-256 of these
-/// 43 characters only. They cannot be guessed, so that no slower digest is needed.
+/// An API key has the form <c>id.secret</c>. The id is public, and the secret is 32 random bytes in base64url (43 characters). The service
+/// stores only the secret's SHA-256 hash. The secret cannot be guessed, so a slow password hash is unnecessary.
 /// </summary>
 internal static class ApiKey
 {
@@ -14,8 +14,8 @@ internal static class ApiKey
     private const int SecretBytes = 32;
     private const int SecretLength = 43;
 
-    /// <summary>Makes a key.</summary>
-    /// <returns>What the caller is given, and what the file of principals says of it.</returns>
+    /// <summary>Generates a key.</summary>
+    /// <returns>The key to give to the client, and its entry for the principals file.</returns>
     internal static (string Key, PrincipalKey Entry) New()
     {
         string id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
@@ -27,7 +27,7 @@ internal static class ApiKey
     }
 
     /// <summary>Splits a key into its id and its secret.</summary>
-    /// <returns>False if it cannot be one.</returns>
+    /// <returns>False if the key is malformed.</returns>
     internal static bool TrySplit(ReadOnlySpan<char> key, out ReadOnlySpan<char> id, out ReadOnlySpan<char> secret)
     {
         int dot = key.Length - SecretLength - 1;
@@ -37,7 +37,7 @@ internal static class ApiKey
         return isKey;
     }
 
-    /// <summary>Takes the same time whatever the secret is.</summary>
+    /// <summary>Compares the secret's hash with the stored hash in constant time.</summary>
     internal static bool Matches(ReadOnlySpan<char> secret, byte[] hash)
     {
         Span<byte> text = stackalloc byte[SecretLength];

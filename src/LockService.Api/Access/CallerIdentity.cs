@@ -2,17 +2,17 @@ using System.Security.Claims;
 
 namespace LockService.Api.Access;
 
-/// <summary>Who a caller is, and what they may do. The same for all requests with one credential.</summary>
+/// <summary>An authenticated client's principal and permissions.</summary>
 internal sealed class CallerIdentity : ClaimsIdentity
 {
-    /// <summary>The claim that tells which of the principal's credentials was shown. It is no secret.</summary>
+    /// <summary>The claim that identifies which of the principal's credentials was used. It is not secret.</summary>
     internal const string KeyIdClaim = "key_id";
 
-    /// <param name="name">The principal.</param>
-    /// <param name="scheme">How they proved it.</param>
-    /// <param name="keyId">By which credential.</param>
-    /// <param name="permissions">What they may do.</param>
-    /// <param name="ended">Cancelled a moment after the credential or one of the permissions has ended.</param>
+    /// <param name="name">The principal's name.</param>
+    /// <param name="scheme">The authentication scheme.</param>
+    /// <param name="keyId">The id of the credential.</param>
+    /// <param name="permissions">The principal's permissions.</param>
+    /// <param name="ended">Cancelled shortly after the credential expires or is withdrawn, or its permissions change.</param>
     internal CallerIdentity(string name, string scheme, string keyId, Permissions permissions, CancellationToken ended)
         : base([new Claim(DefaultNameClaimType, name), new Claim(KeyIdClaim, keyId)], scheme)
     {
@@ -30,6 +30,6 @@ internal sealed class CallerIdentity : ClaimsIdentity
 
     internal CancellationToken Ended { get; }
 
-    /// <summary>What names of principals look like, whoever gives them: they are in logs.</summary>
+    /// <summary>Checks a principal's name from any source. Names appear in logs, so control characters are not allowed.</summary>
     internal static bool IsName(string? name) => name is { Length: > 0 and <= 200 } && !name.Any(char.IsControl);
 }

@@ -8,28 +8,25 @@ using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;
 
-/// <summary>Takes client certificates of the authorities that are named. The file of principals tells whose they are.</summary>
+/// <summary>Authenticates client certificates issued by the configured authorities. The principals file maps them to principals.</summary>
 internal static class CertificateAuthentication
 {
     internal const string SchemeName = CertificateAuthenticationDefaults.AuthenticationScheme;
 
-    internal static void AddCertificates(this AuthenticationBuilder authentication, string authorityFile)
+    internal static void AddCertificates(this AuthenticationBuilder authentication)
     {
-        authentication.Services.AddReloadedFile<ClientAuthorities>(authorityFile, (file, before, _) =>
-            before?.File.AsSpan().SequenceEqual(file) is true ? before : ReadAuthorities(file)
-        );
-        authentication.Services.AddSingleton<IOptionsMonitor<CertificateAuthenticationOptions>, PresentOptions>();
+        authentication.Services.AddSingleton<IOptionsMonitor<CertificateAuthenticationOptions>, CurrentOptions>();
         authentication.AddCertificate(SchemeName);
     }
 
-    /// <exception cref="FormatException">It has no certificate, or a broken one.</exception>
+    /// <exception cref="FormatException">The file contains no certificate, or an invalid one.</exception>
     internal static ClientAuthorities ReadAuthorities(byte[] file)
     {
         var options = new CertificateAuthenticationOptions
         {
             AllowedCertificateTypes = CertificateTypes.Chained,
             ChainTrustValidationMode = X509ChainTrustMode.CustomRootTrust,
-            // Whoever is to be locked out is removed from the file of principals.
+            // To revoke access, the operator removes the certificate from the principals file.
             RevocationMode = X509RevocationMode.NoCheck,
             Events = new CertificateAuthenticationEvents { OnCertificateValidated = Accept },
         };
@@ -44,31 +41,34 @@ internal static class CertificateAuthentication
 
         return options.CustomTrustStore.Count > 0
             ? new ClientAuthorities(file, options)
-            : throw new FormatException("it has no certificate.");
+            : throw new FormatException("it contains no certificate.");
     }
 
     private static Task Accept(CertificateValidatedContext context)
     {
-        KeyRing ring = context.HttpContext.RequestServices.GetRequiredService<ReloadedFile<KeyRing>>().Content;
+        KeyRing ring = context.HttpContext.RequestServices.GetRequiredService<CredentialFiles>().Principals!;
         if (ring.FindCertificate(context.ClientCertificate) is { Caller: var caller })
         {
-            // What lasts ends with the certificate, too.
+            // Long-running requests must also end when the certificate expires.
             CancellationToken ended = Credential.EndOf(context.HttpContext, context.ClientCertificate.NotAfter, caller.Ended);
             context.Principal = new ClaimsPrincipal(new CallerIdentity(caller.Name, SchemeName, caller.KeyId, caller.Permissions, ended));
             context.Success();
         }
         else
         {
-            context.Fail("The certificate is no principal's.");
+            context.Fail("The certificate is not assigned to any principal.");
         }
 
         return Task.CompletedTask;
     }
 
-    /// <summary>The framework's handler asks for its options with each request. So it trusts whom the file names at that moment.</summary>
-    private sealed class PresentOptions(ReloadedFile<ClientAuthorities> authorities) : IOptionsMonitor<CertificateAuthenticationOptions>
+    /// <summary>
+    /// Supplies the handler's options from the current authority file. The handler reads them on every request, so reloads apply
+    /// immediately.
+    /// </summary>
+    private sealed class CurrentOptions(CredentialFiles files) : IOptionsMonitor<CertificateAuthenticationOptions>
     {
-        public CertificateAuthenticationOptions CurrentValue => authorities.Content.Options;
+        public CertificateAuthenticationOptions CurrentValue => files.ClientAuthorities!.Options;
 
         public CertificateAuthenticationOptions Get(string? name) => CurrentValue;
 
@@ -76,7 +76,7 @@ internal static class CertificateAuthentication
     }
 }
 
-/// <summary>Whose client certificates are taken.</summary>
-/// <param name="File">As they are written.</param>
-/// <param name="Options">What the framework needs to judge a certificate.</param>
+/// <summary>The certificate authorities whose client certificates are accepted.</summary>
+/// <param name="File">The content of the PEM file, kept to detect changes.</param>
+/// <param name="Options">The handler options that trust these authorities.</param>
 internal sealed record ClientAuthorities(byte[] File, CertificateAuthenticationOptions Options);

@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.Api.Access;
 
 /// <summary>
-/// What a certificate calls its owner, and what kind of name that is. Whoever has a say in the one kind may not have it in another: a host name that reads like a
-/// subject is not that subject.
+/// A name in a certificate, together with its kind. The kind is part of the comparison, so that a client cannot impersonate a subject with
+/// a DNS name that has the same text.
 /// </summary>
 internal readonly record struct CertificateName(CertificateNameKind Kind, string Text)
 {
@@ -13,8 +13,8 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
     private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
 
     /// <summary>
-    /// Reads a name as the file of principals has it. A subject begins with the type of an attribute and <c>=</c>, a URI with its scheme and a colon, and a host name
-    /// has neither. So nothing can be read in two ways.
+    /// Parses a name from the principals file. The kind is unambiguous: a subject starts with an attribute type and <c>=</c>, a URI with a
+    /// scheme and a colon, and a host name contains neither character.
     /// </summary>
     internal static CertificateName Parse(string text) =>
         new(
@@ -26,7 +26,9 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
             text
         );
 
-    /// <summary>The subject, then the alternative names that programs have (RFC 5280, 4.2.1.6), in their order.</summary>
+    /// <summary>
+    /// Returns the subject, followed by the DNS and URI subject alternative names (RFC 5280, 4.2.1.6) in certificate order.
+    /// </summary>
     internal static IEnumerable<CertificateName> AllOf(X509Certificate2 certificate)
     {
         yield return new CertificateName(CertificateNameKind.Subject, certificate.Subject);
@@ -58,9 +60,9 @@ internal enum CertificateNameKind
     /// <summary>A distinguished name, such as <c>CN=ada</c>.</summary>
     Subject,
 
-    /// <summary>Such as <c>ada.example</c>.</summary>
+    /// <summary>A DNS name, such as <c>ada.example</c>.</summary>
     HostName,
 
-    /// <summary>Such as <c>spiffe://example/ada</c>.</summary>
+    /// <summary>A URI, such as <c>spiffe://example/ada</c>.</summary>
     Uri,
 }

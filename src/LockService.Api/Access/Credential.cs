@@ -3,28 +3,28 @@ using Microsoft.AspNetCore.Authentication;
 
 namespace LockService.Api.Access;
 
-/// <summary>Something by which a caller proves that they are a principal.</summary>
+/// <summary>An API key or certificate name from the principals file, with the identity that it authenticates.</summary>
 internal sealed class Credential
 {
     /// <summary>
-    /// How long requests that have begun may go on after the permission has ended. All are answered by then but those that wait or follow events. To cut
-    /// the others would leave their callers in doubt.
+    /// How long in-flight requests may continue after their credential is withdrawn. Only waits and event streams take longer. Aborting an
+    /// ordinary request would leave its outcome unknown to the client.
     /// </summary>
     internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
 
-    /// <summary>No timer takes much longer times.</summary>
+    /// <summary>Expiry times further away than this get no timer yet, because timer delays are limited to about 49 days.</summary>
     private static readonly TimeSpan s_longest = TimeSpan.FromDays(30);
 
     /// <summary>
-    /// A key of the issuer, or an authority, may be withdrawn, and nobody tells whom that had vouched for. So whoever follows events for longer has to come again, and is
-    /// judged anew.
+    /// The maximum duration of a request authenticated by a token or certificate. Its signing key or authority may be withdrawn, and the
+    /// service does not track which requests depend on it, so long event streams must reconnect and authenticate again.
     /// </summary>
     private static readonly TimeSpan s_trust = TimeSpan.FromHours(1);
 
     private readonly TimeProvider _clock;
     private readonly CancellationTokenSource _ended;
 
-    /// <summary>When it expires, in ticks of UTC.</summary>
+    /// <summary>The expiry time in UTC ticks.</summary>
     private long _expiry = long.MaxValue;
 
     internal Credential(Principal principal, string id, byte[]? hash, string terms, CancellationTokenSource ended, TimeProvider clock)
@@ -39,25 +39,29 @@ internal sealed class Credential
         Accepted = Task.FromResult(AuthenticateResult.Success(new AuthenticationTicket(User, KeyAuthentication.SchemeName)));
     }
 
-    /// <summary>The digest of the secret; null for a certificate.</summary>
+    /// <summary>The SHA-256 hash of the secret; null for a certificate.</summary>
     internal byte[]? Hash { get; }
 
-    /// <summary>All that the file says of it, to see whether that has changed.</summary>
+    /// <summary>
+    /// The principal's name, the hash and the permissions as one string, used to detect changes when the file is reloaded.
+    /// </summary>
     internal string Terms { get; }
 
     internal CallerIdentity Caller { get; }
 
     internal ClaimsPrincipal User { get; }
 
-    /// <summary>The answer to whoever asks for it; the same object every time, since every request asks.</summary>
+    /// <summary>The successful authentication result, cached because every request needs it.</summary>
     internal Task<AuthenticateResult> Accepted { get; }
 
     internal bool HasExpired => Volatile.Read(ref _expiry) is < long.MaxValue and var expiry && _clock.GetUtcNow().UtcTicks >= expiry;
 
-    /// <summary>Cancelled a moment after the end of a credential that a request brings along, a token or a certificate, or after an hour.</summary>
+    /// <summary>
+    /// Returns a token that is cancelled shortly after a request's JWT or certificate expires, or after one hour at the latest.
+    /// </summary>
     /// <param name="context">The request.</param>
     /// <param name="expiry">When the credential expires.</param>
-    /// <param name="ended">Cancelled if it ends sooner.</param>
+    /// <param name="ended">Cancelled if the credential is withdrawn earlier.</param>
     internal static CancellationToken EndOf(HttpContext context, DateTimeOffset expiry, CancellationToken ended = default)
     {
         TimeProvider clock = context.RequestServices.GetRequiredService<TimeProvider>();
@@ -68,7 +72,10 @@ internal sealed class Credential
         return end.Token;
     }
 
-    /// <summary>Sets when it expires, which the file may say otherwise each time that it is read. What lasts ends then even if the file is broken.</summary>
+    /// <summary>
+    /// Sets the expiry, which can change with every reload. A timer ends long-running requests on time even if the file can no longer be
+    /// read.
+    /// </summary>
     internal void ExpireAt(DateTimeOffset? expiry, DateTimeOffset now)
     {
         Volatile.Write(ref _expiry, expiry?.UtcTicks ?? long.MaxValue);

@@ -3,7 +3,7 @@ using LockService.Contracts;
 
 namespace LockService.Api.Access;
 
-/// <summary>403: the caller lacks a permission.</summary>
+/// <summary>403: the client lacks a required permission.</summary>
 internal sealed class Forbidden(Verb verb, string kind, string name)
     : ProblemResult(
         ProblemKind.Forbidden,

@@ -4,16 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.Api.Access;
 
 /// <summary>
-/// The credentials that the file of principals tells of. It is made anew when the file is read again. What has not changed stays the same object. Whatever has, or
-/// has expired, is no longer in it, and ends requests that go on for long.
+/// The credentials in one version of the principals file. A reload builds a new key ring that reuses the unchanged credentials. Credentials
+/// that were changed, removed or have expired are ended, which aborts their long-running requests.
 /// </summary>
 internal sealed class KeyRing
 {
     private readonly Dictionary<string, Credential> _keys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Credential>.AlternateLookup<ReadOnlySpan<char>> _keysById;
     private readonly Dictionary<CertificateName, Credential> _certificates = [];
+    private readonly Dictionary<string, Permissions> _permissions = new(StringComparer.Ordinal);
 
-    /// <summary>Keys that were found right since the file was last read, so that not every request computes a digest. None has two entries.</summary>
+    /// <summary>
+    /// The keys verified since the last reload, cached to avoid hashing on every request. It has at most one entry per credential.
+    /// </summary>
     private readonly ConcurrentDictionary<string, Credential> _seen = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Credential>.AlternateLookup<ReadOnlySpan<char>> _seenByKey;
 
@@ -25,13 +28,14 @@ internal sealed class KeyRing
 
     private IEnumerable<Credential> All => _keys.Values.Concat(_certificates.Values);
 
-    /// <exception cref="FormatException">The file is broken.</exception>
+    /// <exception cref="FormatException">The file is invalid.</exception>
     internal static KeyRing Read(byte[] file, KeyRing? before, TimeProvider clock)
     {
         var ring = new KeyRing();
         DateTimeOffset now = clock.GetUtcNow();
         foreach (Principal principal in PrincipalFile.Parse(file).Principals)
         {
+            ring._permissions[principal.Name] = new Permissions(principal.Permissions.Select(text => Permission.Parse(text)!));
             foreach (PrincipalKey key in principal.Keys.Where(key => key.Expires is not { } end || end > now))
             {
                 Credential credential = Keep(before?._keys.GetValueOrDefault(key.Id), principal, key.Id, key.Hash, clock);
@@ -54,7 +58,10 @@ internal sealed class KeyRing
         return ring;
     }
 
-    /// <summary>The credential behind a key; null if the key is unknown, wrong, or has expired.</summary>
+    /// <summary>The permissions of a principal, whether or not it has a valid credential; null if the file has no such principal.</summary>
+    internal Permissions? PermissionsOf(string principal) => _permissions.GetValueOrDefault(principal);
+
+    /// <summary>Returns the credential for an API key, or null if the key is unknown, wrong or expired.</summary>
     internal Credential? FindKey(ReadOnlySpan<char> key)
     {
         if (!_seenByKey.TryGetValue(key, out Credential? found))
@@ -71,11 +78,11 @@ internal sealed class KeyRing
             _seen.TryAdd(key.ToString(), found);
         }
 
-        // The file may be broken, or not be read in time.
+        // A reload removes expired keys, but the reload may be late or the file may be invalid.
         return found.HasExpired ? null : found;
     }
 
-    /// <summary>The credential of the first name of a certificate that is known; null if none is.</summary>
+    /// <summary>Returns the credential for the first of the certificate's names that is in the file, or null.</summary>
     internal Credential? FindCertificate(X509Certificate2 certificate) =>
         CertificateName.AllOf(certificate).Select(name => _certificates.GetValueOrDefault(name)).FirstOrDefault(found => found is not null);
 

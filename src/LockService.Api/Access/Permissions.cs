@@ -1,6 +1,8 @@
+using LockService.Recipes;
+
 namespace LockService.Api.Access;
 
-/// <summary>All that one caller may do. What no permission covers is refused.</summary>
+/// <summary>The permissions of one principal. Anything that they do not cover is denied.</summary>
 internal sealed class Permissions(IEnumerable<Permission> permissions)
 {
     private readonly Permission[] _all = [.. permissions];
@@ -18,12 +20,10 @@ internal sealed class Permissions(IEnumerable<Permission> permissions)
         return false;
     }
 
-    /// <summary>Whether there is any name with which the caller may do it.</summary>
+    /// <summary>Whether the principal has this permission on at least one name of the kind.</summary>
     internal bool AllowSome(Verb verb, string kind) => Array.Exists(_all, one => one.Covers(verb, kind));
 
-    /// <summary>
-    /// Which of the names with this beginning the caller may read, in the order of the names and none of them twice.
-    /// </summary>
+    /// <summary>Returns the readable name patterns under a prefix, sorted and without overlaps.</summary>
     internal IReadOnlyList<NamePattern> Readable(string kind, string prefix)
     {
         var found = new List<NamePattern>();
@@ -31,7 +31,7 @@ internal sealed class Permissions(IEnumerable<Permission> permissions)
             NamePattern names in _all.Where(one => one.Covers(Verb.Read, kind))
                 .Select(one => Narrow(one.Names, prefix))
                 .OfType<NamePattern>()
-                .OrderBy(names => names.Text, StringComparer.Ordinal)
+                .OrderBy(names => names.Text, ResourceName.Order)
                 .ThenByDescending(names => names.IsPrefix)
         )
         {

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Api.Access;
 
-/// <summary>The file of principals, as people write it.</summary>
+/// <summary>The JSON file that lists the principals with their credentials and permissions.</summary>
 /// <remarks>
 /// <code>
 /// { "principals": [
@@ -25,13 +25,14 @@ internal sealed record PrincipalFile
 
     public required IReadOnlyList<Principal> Principals { get; init; }
 
-    /// <exception cref="FormatException">Something is wrong; the message says what, and no secret.</exception>
+    /// <exception cref="FormatException">The file is invalid. The message explains why and contains no secret.</exception>
     internal static PrincipalFile Parse(byte[] json)
     {
         PrincipalFile file;
         try
         {
-            file = JsonSerializer.Deserialize<PrincipalFile>(json, s_json) ?? throw new FormatException("it says null.");
+            file = JsonSerializer.Deserialize<PrincipalFile>(json, s_json)
+                ?? throw new FormatException("it must be a JSON object, but is null.");
         }
         catch (JsonException e)
         {
@@ -42,7 +43,7 @@ internal sealed record PrincipalFile
         return file;
     }
 
-    /// <summary>One entry, in one line.</summary>
+    /// <summary>Serializes one entry as a single line.</summary>
     internal static string Write<T>(T entry) => JsonSerializer.Serialize(entry, s_json);
 
     private void Check()
@@ -53,7 +54,7 @@ internal sealed record PrincipalFile
             )
         )
         {
-            throw new FormatException("a list has null in it.");
+            throw new FormatException("a list contains null.");
         }
 
         var names = new HashSet<string>(StringComparer.Ordinal);
@@ -63,16 +64,12 @@ internal sealed record PrincipalFile
             Require(
                 CallerIdentity.IsName(principal.Name) && names.Add(principal.Name),
                 principal,
-                "the name is used twice, has control characters, or not 1 to 200 others."
+                "the name must be unique and have 1 to 200 characters, without control characters."
             );
-            Require(principal.Keys.Count <= Principal.MaxKeys, principal, $"there may be {Principal.MaxKeys} keys.");
+            Require(principal.Keys.Count <= Principal.MaxKeys, principal, $"a principal can have at most {Principal.MaxKeys} keys.");
             foreach (PrincipalKey key in principal.Keys)
             {
-                Require(
-                    key.Hash is not null,
-                    principal,
-                    $"sha256 of key '{key.Id}' is not the SHA-256 of a secret, as 64 hexadecimal digits."
-                );
+                Require(key.Hash is not null, principal, $"sha256 of key '{key.Id}' must be a SHA-256 hash of 64 hexadecimal digits.");
                 Require(key.Id.Length > 0 && credentials.Add(key.Id), principal, $"the key id '{key.Id}' is used twice, or empty.");
             }
 
@@ -101,23 +98,23 @@ internal sealed record PrincipalFile
     }
 }
 
-/// <summary>Somebody who may do something.</summary>
+/// <summary>An identity with its credentials and permissions.</summary>
 internal sealed record Principal
 {
-    /// <summary>One in use, and the one that takes its place.</summary>
+    /// <summary>Two keys allow rotation without downtime.</summary>
     internal const int MaxKeys = 2;
 
     public required string Name { get; init; }
 
     public IReadOnlyList<PrincipalKey> Keys { get; init; } = [];
 
-    /// <summary>Subjects, or alternative names, of client certificates.</summary>
+    /// <summary>The subjects or subject alternative names of the principal's client certificates.</summary>
     public IReadOnlyList<string> Certificates { get; init; } = [];
 
     public required IReadOnlyList<string> Permissions { get; init; }
 }
 
-/// <summary>What the file tells of a key: enough to recognize it, not enough to use it.</summary>
+/// <summary>The id and hash of an API key. They are enough to verify the key, but not to use it.</summary>
 internal sealed record PrincipalKey
 {
     public required string Id { get; init; }
@@ -127,7 +124,7 @@ internal sealed record PrincipalKey
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Expires { get; init; }
 
-    /// <summary>The digest; null if it is none.</summary>
+    /// <summary>The hash as bytes, or null if <see cref="Sha256"/> is malformed.</summary>
     [JsonIgnore]
     internal byte[]? Hash => Sha256.Length == 64 && Sha256.All(char.IsAsciiHexDigit) ? Convert.FromHexString(Sha256) : null;
 }

@@ -1,16 +1,20 @@
 namespace LockService.Api.Access;
 
-/// <summary>Says of an endpoint what a caller needs for it. Endpoints without it are refused to everybody.</summary>
-/// <param name="Kind">The kind of resource that it is about, as in permissions; null if all that it names tells its own.</param>
-/// <param name="Verb">What is done with it; null if the method says so.</param>
-/// <param name="Area">Where operators can open it to everybody; null if they cannot.</param>
-/// <param name="IsNamedInPath">Whether names in its path are those of resources. Otherwise <see cref="ForeignName"/> makes them, and has them checked.</param>
+/// <summary>
+/// Declares the permission that an endpoint requires. With authentication on, an endpoint without this metadata is denied to all clients.
+/// </summary>
+/// <param name="Kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
+/// <param name="Verb">The required permission level, or null to derive it from the HTTP method.</param>
+/// <param name="Area">The area with which operators can make the endpoint public, or null if it always requires authentication.</param>
+/// <param name="IsNamedInPath">
+/// Whether the name in the path is a resource name. If not, <c>PrefixedName</c> builds and checks the resource name.
+/// </param>
 internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area, bool IsNamedInPath)
 {
-    /// <summary>The kind of what is about the service as a whole. It has no names, so only a permission for all of them covers it.</summary>
+    /// <summary>The kind for endpoints about the service as a whole. It has no names, so only a permission on <c>*</c> covers it.</summary>
     internal const string Service = "service";
 
-    /// <summary>Whoever reads only reads, and whoever replaces or deletes overrules others. Endpoints that differ say so.</summary>
+    /// <summary>Returns the required level. By default GET and HEAD need read, POST needs use, and all other methods need admin.</summary>
     internal Verb VerbOf(string method) =>
         Verb
         ?? method switch
@@ -21,37 +25,37 @@ internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area, b
         };
 }
 
-/// <summary>What operators can open to everybody: see <see cref="AccessOptions.Public"/>.</summary>
+/// <summary>A group of endpoints that operators can expose without authentication; see <see cref="AccessOptions.Public"/>.</summary>
 internal enum PublicArea
 {
-    /// <summary>Whether the instance lives and is ready.</summary>
+    /// <summary>The liveness and readiness probes.</summary>
     Probes,
 
-    /// <summary>The contract, and the page that shows it.</summary>
+    /// <summary>The OpenAPI document and Swagger UI.</summary>
     Document,
 
-    /// <summary>What the instance measures.</summary>
+    /// <summary>The Prometheus metrics.</summary>
     Metrics,
 
-    /// <summary>The console's page, without what it shows.</summary>
+    /// <summary>The console's static files. Its data still comes from the authenticated API.</summary>
     Console,
 }
 
-/// <summary>The kinds of resources, as groups of routes name them when they are mapped.</summary>
+/// <summary>The kinds of resources, collected while the route groups are mapped.</summary>
 internal sealed class ResourceKinds
 {
     internal SortedSet<string> All { get; } = new(StringComparer.Ordinal);
 }
 
-/// <summary>Declares what endpoints need.</summary>
+/// <summary>Declares the permissions that endpoints require.</summary>
 internal static class RouteAccessExtensions
 {
-    /// <summary>Declares which permission a caller needs, on each name that the request has in its path or its body.</summary>
+    /// <summary>Declares the permission that a client needs on each resource name in the request's path or body.</summary>
     /// <param name="endpoints">One endpoint, or a group.</param>
-    /// <param name="kind">The kind of resource, as in permissions; null if all that the request names tells its own.</param>
-    /// <param name="verb">Only if the method does not say it: see <see cref="RouteAccess.VerbOf"/>.</param>
-    /// <param name="area">Where operators can open it to everybody.</param>
-    /// <param name="isNamedInPath">False if <see cref="ForeignName"/> makes the names of the resources.</param>
+    /// <param name="kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
+    /// <param name="verb">The required level, if it differs from the default of <see cref="RouteAccess.VerbOf"/>.</param>
+    /// <param name="area">The area with which operators can make the endpoints public.</param>
+    /// <param name="isNamedInPath">False if <c>PrefixedName</c> builds the resource names.</param>
     internal static TBuilder WithPermission<TBuilder>(
         this TBuilder endpoints,
         string? kind,

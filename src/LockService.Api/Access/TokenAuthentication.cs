@@ -8,43 +8,38 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace LockService.Api.Access;
 
-/// <summary>Takes JSON Web Tokens, whose claims name the principal and their permissions.</summary>
+/// <summary>Authenticates JSON Web Tokens, whose claims give the principal's name and permissions.</summary>
 internal static class TokenAuthentication
 {
     internal const string SchemeName = "Token";
 
-    /// <summary>By how much the issuer's clock may be ahead. A token ends when it says.</summary>
+    /// <summary>The clock skew allowed for a token's "not before" time. No skew is allowed for its expiry.</summary>
     private static readonly TimeSpan s_skew = TimeSpan.FromMinutes(1);
 
-    internal static void AddTokens(this AuthenticationBuilder authentication, TokenOptions options)
+    internal static void AddTokens(this AuthenticationBuilder authentication)
     {
-        if (options.KeyFile is { } file)
-        {
-            authentication.Services.AddReloadedFile<JsonWebKeySet>(file, (bytes, _, _) => ReadKeys(bytes));
-        }
-
         authentication.Services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IPostConfigureOptions<JwtBearerOptions>, JwtBearerPostConfigureOptions>()
         );
         authentication.AddScheme<JwtBearerOptions, JwtBearerHandler>(SchemeName, _ => { });
         authentication
             .Services.AddOptions<JwtBearerOptions>(SchemeName)
-            .Configure<IServiceProvider>(
-                (jwt, services) =>
+            .Configure<IOptions<AccessOptions>, CredentialFiles, TimeProvider>(
+                (jwt, access, files, clock) =>
                 {
-                    TimeProvider clock = services.GetRequiredService<TimeProvider>();
-                    jwt.Authority = options.Authority;
+                    AccessOptions options = access.Value;
+                    jwt.Authority = options.TokenAuthority;
                     jwt.MapInboundClaims = false;
                     jwt.TokenValidationParameters = new TokenValidationParameters
                     {
-                        ValidAudience = options.Audience,
-                        ValidIssuer = options.Issuer,
+                        ValidAudience = options.TokenAudience,
+                        ValidIssuer = options.TokenIssuer,
                         LifetimeValidator = (from, until, _, _) =>
                             clock.GetUtcNow().UtcDateTime is var now && !(from > now + s_skew) && until > now,
                     };
-                    if (services.GetService<ReloadedFile<JsonWebKeySet>>() is { } keys)
+                    if (options.TokenKeyFile is not null)
                     {
-                        jwt.TokenValidationParameters.IssuerSigningKeyResolver = (_, _, _, _) => keys.Content.GetSigningKeys();
+                        jwt.TokenValidationParameters.IssuerSigningKeyResolver = (_, _, _, _) => files.TokenKeys!.GetSigningKeys();
                     }
 
                     jwt.Events = new JwtBearerEvents
@@ -60,13 +55,13 @@ internal static class TokenAuthentication
             );
     }
 
-    /// <exception cref="FormatException">It is no set of keys, or an empty one.</exception>
+    /// <exception cref="FormatException">The file is not a JSON Web Key Set, or has no signing key.</exception>
     internal static JsonWebKeySet ReadKeys(byte[] file)
     {
         try
         {
             var keys = new JsonWebKeySet(Encoding.UTF8.GetString(file));
-            return keys.GetSigningKeys().Count > 0 ? keys : throw new FormatException("it has no key that signs.");
+            return keys.GetSigningKeys().Count > 0 ? keys : throw new FormatException("it contains no signing key.");
         }
         catch (ArgumentException e)
         {
@@ -74,17 +69,19 @@ internal static class TokenAuthentication
         }
     }
 
-    private static Task Accept(TokenValidatedContext context, TokenOptions options)
+    private static Task Accept(TokenValidatedContext context, AccessOptions options)
     {
         ClaimsPrincipal token = context.Principal!;
-        string? name = token.FindFirstValue(options.NameClaim);
+        string? name = token.FindFirstValue(options.TokenNameClaim);
         if (!CallerIdentity.IsName(name))
         {
-            context.Fail($"The token has no claim '{options.NameClaim}' that could be a name.");
+            context.Fail($"The token's claim '{options.TokenNameClaim}' is missing or is not a valid principal name.");
             return Task.CompletedTask;
         }
 
-        var permissions = new Permissions(token.FindAll(options.PermissionsClaim).SelectMany(claim => Permission.FindAll(claim.Value)));
+        var permissions = new Permissions(
+            token.FindAll(options.TokenPermissionsClaim).SelectMany(claim => Permission.FindAll(claim.Value))
+        );
         context.Principal = new ClaimsPrincipal(
             new CallerIdentity(
                 name!,

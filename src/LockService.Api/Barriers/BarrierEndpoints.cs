@@ -2,20 +2,21 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Barriers;
 using LockService.Recipes;
+using LockService.Recipes.Barriers;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Barriers;
 
-/// <summary>Participants wait for one another, and go on together.</summary>
+/// <summary>The endpoints for barriers, at which participants wait for each other.</summary>
 internal static class BarrierEndpoints
 {
     public static void MapBarriers(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder barriers = routes
             .MapGroup("/v1/barriers")
-            .WithTag("Barriers", "Participants wait for one another, and go on together.")
+            .WithTag("Barriers", "Barriers at which a fixed number of participants wait for each other.")
             .WithMetadata(BarrierExamples.All)
             .WithStoreProblems()
             .WithPermission("barriers");
@@ -26,8 +27,8 @@ internal static class BarrierEndpoints
             .WithProblem<NameTakenException>(ProblemKind.NameTaken)
             .WithProblems(ProblemKind.TooManyWaiters)
             .TakingIdempotencyKeys();
-        barriers.MapRead("/{name}", GetAsync).WithName("getBarrier");
-        barriers.MapRead("", ListAsync).WithName("listBarriers");
+        barriers.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getBarrier");
+        barriers.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listBarriers");
         barriers
             .MapDelete("/{name}", BreakAsync)
             .WithName("breakBarrier")
@@ -44,97 +45,106 @@ internal static class BarrierEndpoints
         barriers.MapGet("/{name}/events", ListenAsync).WithName("listenToBarrier").WithProblems(ProblemKind.TooManyWaiters);
     }
 
-    /// <summary>Wait for the other participants</summary>
+    /// <summary>Arrive at a barrier and wait</summary>
     /// <remarks>
-    /// Answered for all at once when the last of `parties` participants comes; the next generation begins by itself. A generation lets all of its participants
-    /// through or none. A participant that comes twice in one generation counts once, and is there as long as one of its requests waits. Disconnecting withdraws it.
-    /// While another principal is there under your name, you are told `name-taken`.
-    /// Whoever may have lost the answer repeats the request with the same `Idempotency-Key`; without it they wait for the next generation.
+    /// Waits until `parties` participants have arrived, and then returns to all of them together. The barrier then resets for its next
+    /// generation. A generation releases all of its participants or none. A participant that arrives twice is counted once and stays while
+    /// any of its requests is waiting; disconnecting withdraws it. If another principal is waiting under the same name, the request fails
+    /// with `name-taken`. If a response is lost, retry with the same `Idempotency-Key`; without the key, the retry waits for the next
+    /// generation.
     /// </remarks>
-    private static async Task<Results<Answer<GenerationReply>, BarrierIncomplete, LimitMismatch>> ArriveAsync(
+    private static async Task<Results<OkJson<GenerationReply>, BarrierIncomplete, LimitMismatch>> ArriveAsync(
         Command<ArriveRequest> command,
-        Coordination coordination,
+        BarrierRecipe barriers,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new ArriveOptions
         {
             Participant = command.Body.Participant,
             Principal = context.Principal,
-            MayReplace = ReadableProof.CountsFor(context, "barriers", command.Name),
+            MayReplace = LeaseOwnership.MayActOn(context, "barriers", command.Name),
             Parties = (int)command.Body.Parties!.Value,
             Data = command.Body.Data.IsMissing ? "null"u8.ToArray() : command.Body.Data.Utf8,
             Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
             Key = command.Key,
         };
-        return await coordination.Barriers.ArriveAsync(command.Name, options, cancellation) switch
+        return await barriers.ArriveAsync(command.Name, options, cancellationToken) switch
         {
-            ArriveResult.Through(var generation) => JsonAnswer.Ok(generation.ToReply()),
-            ArriveResult.Incomplete refusal => new BarrierIncomplete(command.Name, refusal),
+            ArriveResult.Through(var generation) => JsonResults.Ok(generation.ToReply()),
+            ArriveResult.Incomplete rejection => new BarrierIncomplete(command.Name, rejection),
             ArriveResult.OtherParties(var parties) => new LimitMismatch(
                 parties,
-                $"Those at the barrier '{command.Name}' wait for {parties} participants."
+                $"The participants at the barrier '{command.Name}' are waiting for {parties} parties."
             ),
             var result => throw new InvalidOperationException($"Unknown result {result}."),
         };
     }
 
-    /// <summary>See who is at a barrier</summary>
-    /// <remarks>Linearizable. A barrier where nobody is is answered as well: barriers need no creation.</remarks>
-    private static async Task<Answer<BarrierReply>> GetAsync(NameInPath path, Coordination coordination, CancellationToken cancellation)
+    /// <summary>Get a barrier's participants</summary>
+    /// <remarks>
+    /// The read is linearizable. Barriers do not need to be created, so an unknown name returns an empty list rather than 404.
+    /// </remarks>
+    private static async Task<OkJson<BarrierReply>> GetAsync(NameInPath path, BarrierRecipe barriers, CancellationToken cancellationToken)
     {
-        BarrierState state = await coordination.Barriers.GetAsync(path.Name, cancellation);
-        return JsonAnswer.Ok(state.ToReply());
+        BarrierState state = await barriers.GetAsync(path.Name, cancellationToken);
+        return JsonResults.Ok(state.ToReply());
     }
 
-    /// <summary>List barriers at which somebody waits</summary>
-    /// <remarks>Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.</remarks>
-    private static async Task<Answer<BarrierListReply>> ListAsync(
+    /// <summary>List barriers that have participants</summary>
+    /// <remarks>
+    /// Returns up to `limit` barriers whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
+    /// </remarks>
+    private static async Task<OkJson<BarrierListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        BarrierRecipe barriers,
+        CancellationToken cancellationToken
     )
     {
         Page<BarrierState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Barriers.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => barriers.ListAsync(prefix, after, limit, cancellationToken),
             barrier => barrier.Name
         );
-        return JsonAnswer.Ok(page.ToReply());
+        return JsonResults.Ok(page.ToReply());
     }
 
-    /// <summary>Send all away who wait at a barrier</summary>
-    /// <remarks>They are told `barrier-incomplete`, and the next generation begins. Also answered with 204 if nobody waited.</remarks>
-    private static async Task<NoContent> BreakAsync(NameInPath path, KeyInHeader key, Coordination coordination)
-    {
-        await coordination.Barriers.BreakAsync(path.Name, key.Request);
-        return TypedResults.NoContent();
-    }
-
-    /// <summary>Let all go on who wait at a barrier</summary>
+    /// <summary>Break a barrier</summary>
     /// <remarks>
-    /// They go on as if the others had come: `parties` of their answer is how many they are. The next generation begins. Also answered with 204 if nobody waited.
+    /// All waiting participants fail with `barrier-incomplete`, and the barrier resets for its next generation. Returns 204 even if no
+    /// participant was waiting.
     /// </remarks>
-    private static async Task<NoContent> OpenAsync(NameInPath path, KeyInHeader key, Coordination coordination)
+    private static async Task<NoContent> BreakAsync(NameInPath path, KeyInHeader key, BarrierRecipe barriers)
     {
-        await coordination.Barriers.OpenAsync(path.Name, key.Request);
+        await barriers.BreakAsync(path.Name, key.Request);
         return TypedResults.NoContent();
     }
 
-    /// <summary>Follow a barrier</summary>
+    /// <summary>Force a barrier open</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `arrived`, `left`, `opened`, `broken`. The first event is `resync` with the state of the barrier, and so is whichever
-    /// comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does
-    /// not end.
+    /// Releases the waiting participants as if all had arrived; `parties` in their response is the number actually released. The barrier
+    /// then resets for its next generation. Returns 204 even if no participant was waiting.
+    /// </remarks>
+    private static async Task<NoContent> OpenAsync(NameInPath path, KeyInHeader key, BarrierRecipe barriers)
+    {
+        await barriers.OpenAsync(path.Name, key.Request);
+        return TypedResults.NoContent();
+    }
+
+    /// <summary>Watch a barrier</summary>
+    /// <remarks>
+    /// Streams the server-sent events `arrived`, `left`, `opened` and `broken` until you disconnect. A `resync` event with the barrier's
+    /// full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the
+    /// instance no longer has that event, it sends `resync`.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        BarrierRecipe barriers,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<BarrierEvent> events = await coordination.Barriers.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<BarrierEvent> events = await barriers.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Barriers;
 
-/// <summary>The document's examples about barriers.</summary>
+/// <summary>OpenAPI examples for the barrier endpoints.</summary>
 internal static class BarrierExamples
 {
     private const string Participant = """{ "participant": "w-1", "data": { "address": "10.0.0.1:7000" } }""";

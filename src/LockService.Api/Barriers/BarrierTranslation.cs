@@ -1,10 +1,13 @@
 using System.Text.Json;
+using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Barriers;
 using LockService.Recipes;
+using LockService.Recipes.Barriers;
 
 namespace LockService.Api.Barriers;
 
-/// <summary>Barriers, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps the recipes' barrier types to the API's response types.</summary>
 internal static class BarrierTranslation
 {
     private const int MaxListed = 100;
@@ -25,11 +28,14 @@ internal static class BarrierTranslation
                 )),
             ],
             page.Next,
-            page.Prefixes
+            page.Prefixes,
+            page.UnreadableReplies()
         );
 
     internal static EventStream ToStream(this Subscription<BarrierEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static IReadOnlyList<ParticipantReply> ToReply(IReadOnlyList<BarrierParticipant> participants) =>
         [.. participants.Select(one => new ParticipantReply(one.Participant, new JsonText(one.Data)))];

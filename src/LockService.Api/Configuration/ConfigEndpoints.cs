@@ -2,20 +2,22 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Configuration;
 using LockService.Recipes;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Configuration;
 
-/// <summary>Versioned configuration that many follow.</summary>
+/// <summary>The endpoints for versioned configuration keys.</summary>
 internal static class ConfigEndpoints
 {
     public static void MapConfig(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder config = routes
             .MapGroup("/v1/config")
-            .WithTag("Configuration", "Versioned bodies of any type, followed by many.")
+            .WithTag("Configuration", "A versioned key-value store with compare-and-set and watches.")
             .WithMetadata(ConfigExamples.All)
             .WithStoreProblems()
             .WithPermission("config");
@@ -27,8 +29,11 @@ internal static class ConfigEndpoints
             .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost)
             .WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest)
             .TakingIdempotencyKeys();
-        config.MapRead("/{name}", GetAsync).WithName("getConfig").WithProblems(ProblemKind.TooManyWaiters, ProblemKind.TooLarge);
-        config.MapRead("/{name}/history", ListVersionsAsync).WithName("getConfigHistory");
+        config
+            .MapMethods("/{name}", Methods.GetAndHead, GetAsync)
+            .WithName("getConfig")
+            .WithProblems(ProblemKind.TooManyWaiters, ProblemKind.TooLarge);
+        config.MapMethods("/{name}/history", Methods.GetAndHead, ListVersionsAsync).WithName("getConfigHistory");
         config
             .MapPost("/{name}/rollback", RollBackAsync)
             .WithName("rollBackConfig")
@@ -41,85 +46,96 @@ internal static class ConfigEndpoints
             .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys()
             .TakingReasons();
-        config.MapRead("", ListAsync).WithName("listConfig").WithProblems(ProblemKind.TooManyWaiters).AddEndpointFilter(FollowIfAskedAsync);
+        config
+            .MapMethods("", Methods.GetAndHead, ListAsync)
+            .WithName("listConfig")
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .AddEndpointFilter(WatchIfRequestedAsync);
     }
 
     /// <summary>Set a configuration key</summary>
     /// <remarks>
-    /// The body is kept as it is, up to 32 MiB: `curl -T app.json`. With `If-Match` only if the key has one of the entity tags, or any (`*`); with `If-None-Match: *` only if
-    /// it does not exist. Answered with 201 if it did not. Without a content type a body counts as `application/json` if it is, and else as
-    /// `application/octet-stream`. With `leaseId` the key goes with that lease; each change says anew whether it does.
+    /// Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For
+    /// compare-and-set, send the key's `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it
+    /// does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as
+    /// `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this
+    /// binding.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<ConfigReply>, TaggedCreation<ConfigReply>, ConfigChanged>> PutAsync(
+    private static async Task<Results<TaggedJson<ConfigReply>, TaggedCreatedJson<ConfigReply>, ConfigChanged>> PutAsync(
         AnyBody body,
         Preconditions conditions,
         CommentInQuery comment,
         LeaseInQuery lease,
-        Coordination coordination,
+        ConfigurationRecipe configuration,
         HttpContext context
     )
     {
         var value = new NewConfig(body.Bytes, body.ContentType, CallerAddress.NameOf(context), comment.Text) { LeaseId = lease.LeaseId };
-        ConfigState? state = await coordination.Configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key);
+        ConfigState? state = await configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key);
         return state is null ? new ConfigChanged(body.Name)
-            : state.Version == 1 ? new TaggedCreation<ConfigReply>(state.ToReply(), state.Tag)
-            : new TaggedAnswer<ConfigReply>(state.ToReply(), state.Tag);
+            : state.Version == 1 ? new TaggedCreatedJson<ConfigReply>(state.ToReply(), state.Tag)
+            : new TaggedJson<ConfigReply>(state.ToReply(), state.Tag);
     }
 
-    /// <summary>Get a configuration key, or wait for a change of it</summary>
+    /// <summary>Get a configuration key, or wait for a change</summary>
     /// <remarks>
-    /// Linearizable; the body as it was put. With `If-None-Match` it is 304 if nothing has changed, and with `waitMs`, too, only when the time is over: a long
-    /// poll that misses no change. A removal is one, and answers 404 at once. A key that you have never seen and that does not exist is waited for. An earlier
-    /// version has an entity tag of its own, on which the key cannot be changed.
+    /// Returns the value exactly as it was stored. The read is linearizable. With `If-None-Match`, the request waits up to `waitMs` for a
+    /// change and otherwise returns 304, so you can long-poll without missing an update. If the key is deleted, such a request returns 404
+    /// immediately. Without `If-None-Match`, `waitMs` waits for a missing key to be created. A response for a specific `version` has its
+    /// own `ETag`, which cannot be used for conditional writes.
     /// </remarks>
-    private static async Task<Results<BodyAnswer, NotModified, ConfigNotFound>> GetAsync(
+    private static async Task<Results<ConfigValueResult, NotModified, ConfigNotFound>> GetAsync(
         NameInPath path,
         ConfigQuery query,
-        KnownTags known,
-        Coordination coordination,
-        CancellationToken cancellation
+        IfNoneMatchHeader known,
+        ConfigurationRecipe configuration,
+        CancellationToken cancellationToken
     )
     {
-        // Whoever has whatever there is has what there is at this moment, and may wait for something else.
+        // "If-None-Match: *" matches any existing value, so treat it as the current version and wait for the next one.
         IReadOnlyList<long>? versions =
             !known.AreAny ? known.Versions
-            : await coordination.Configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellation) is { } present
+            : await configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellationToken) is { } present
                 ? [present.State.Tag]
             : null;
-        ConfigValue? value = await coordination.Configuration.GetAsync(path.Name, query.Version, versions, query.Wait, cancellation);
+        ConfigValue? value = await configuration.GetAsync(path.Name, query.Version, versions, query.Wait, cancellationToken);
         if (value is null)
         {
             return new ConfigNotFound(path.Name, query.Version);
         }
 
         string tag = query.Version is null ? value.State.EntityTag() : value.State.EntityTagOfVersion();
-        return value is { Body: null, Pieces: null } || (query.Version is not null && known.Have(tag))
+        return value is { Body: null, Pieces: null } || (query.Version is not null && known.Matches(tag))
             ? new NotModified(tag)
-            : new BodyAnswer(value, tag);
+            : new ConfigValueResult(value, tag);
     }
 
     /// <summary>List the versions of a configuration key</summary>
-    /// <remarks>The last 20 at least, newest first. `GET` with `?version=` has their bodies.</remarks>
-    private static async Task<Results<Answer<ConfigHistoryReply>, ConfigNotFound>> ListVersionsAsync(
+    /// <remarks>
+    /// Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
+    /// </remarks>
+    private static async Task<Results<OkJson<ConfigHistoryReply>, ConfigNotFound>> ListVersionsAsync(
         NameInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
+        ConfigurationRecipe configuration,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Configuration.ListVersionsAsync(path.Name, cancellation) is { } versions
-            ? JsonAnswer.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]))
+        await configuration.ListVersionsAsync(path.Name, cancellationToken) is { } versions
+            ? JsonResults.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]))
             : new ConfigNotFound(path.Name, version: null);
 
-    /// <summary>Make an earlier version the newest one</summary>
-    /// <remarks>Its body is put again, as a version of its own. With `If-Match` only if the key has one of the entity tags.</remarks>
-    private static async Task<Results<TaggedAnswer<ConfigReply>, ConfigNotFound, ConfigChanged>> RollBackAsync(
+    /// <summary>Roll back a configuration key</summary>
+    /// <remarks>
+    /// Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
+    /// </remarks>
+    private static async Task<Results<TaggedJson<ConfigReply>, ConfigNotFound, ConfigChanged>> RollBackAsync(
         Command<RollbackRequest> command,
         Preconditions conditions,
-        Coordination coordination,
+        ConfigurationRecipe configuration,
         HttpContext context
     )
     {
         long version = command.Body.Version!.Value;
-        return await coordination.Configuration.RollBackAsync(
+        return await configuration.RollBackAsync(
             command.Name,
             version,
             CallerAddress.NameOf(context),
@@ -127,50 +143,51 @@ internal static class ConfigEndpoints
             command.Key
         ) switch
         {
-            RollBackResult.Done(var state) => new TaggedAnswer<ConfigReply>(state.ToReply(), state.Tag),
+            RollBackResult.Done(var state) => new TaggedJson<ConfigReply>(state.ToReply(), state.Tag),
             RollBackResult.NotFound => new ConfigNotFound(command.Name, version),
             _ => new ConfigChanged(command.Name),
         };
     }
 
-    /// <summary>Remove a configuration key</summary>
-    /// <remarks>With its history. With `If-Match` only if it has one of the entity tags.</remarks>
+    /// <summary>Delete a configuration key</summary>
+    /// <remarks>Deletes the key and its history. Send `If-Match` to delete the key only if it has not changed.</remarks>
     private static async Task<Results<NoContent, ConfigNotFound, ConfigChanged>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
-        Coordination coordination
+        ConfigurationRecipe configuration
     ) =>
-        await coordination.Configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request) switch
+        await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => new ConfigNotFound(path.Name, version: null),
             _ => new ConfigChanged(path.Name),
         };
 
-    /// <summary>List configuration keys, or follow them</summary>
+    /// <summary>List or watch configuration keys</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix`, all as they were at one moment; with `values=true` each with its body, if that has up to 512 KiB, and the
-    /// page ends early at 4 MiB. `next` is what to give as `after` for the next page, null on the last one. With `Accept: text/event-stream` the answer is a stream
-    /// of server-sent events: `set`, `removed`, and `resync` with all keys, which comes first and wherever some may be missing. These have no bodies.
+    /// Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass
+    /// `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept:
+    /// text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys
+    /// is sent first, and again whenever events may have been missed. Events do not include values.
     /// </remarks>
-    private static async Task<Answer<ConfigListReply>> ListAsync(
+    private static async Task<OkJson<ConfigListReply>> ListAsync(
         PageQuery query,
         ValuesInQuery values,
-        Coordination coordination,
-        CancellationToken cancellation
+        ConfigurationRecipe configuration,
+        CancellationToken cancellationToken
     )
     {
         Page<ConfigValue> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Configuration.ListAsync(prefix, after, limit, values.AreWanted, cancellation),
+            (prefix, after, limit) => configuration.ListAsync(prefix, after, limit, values.AreWanted, cancellationToken),
             item => item.State.Key,
             values.AreWanted
         );
-        return JsonAnswer.Ok(page.ToReply());
+        return JsonResults.Ok(page.ToReply());
     }
 
-    /// <summary>The same route answers those who want to be told of changes.</summary>
-    private static async ValueTask<object?> FollowIfAskedAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    /// <summary>Returns an event stream instead of a list if the client accepts <c>text/event-stream</c>.</summary>
+    private static async ValueTask<object?> WatchIfRequestedAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
     {
         HttpContext context = call.HttpContext;
         if (
@@ -183,7 +200,7 @@ internal static class ConfigEndpoints
         }
 
         LastEventId last = await LastEventId.BindAsync(context);
-        Recipes.Configuration configuration = context.RequestServices.GetRequiredService<Coordination>().Configuration;
+        ConfigurationRecipe configuration = context.RequestServices.GetRequiredService<ConfigurationRecipe>();
         Subscription<ConfigEvent> events = await call.GetArgument<PageQuery>(0)
             .FollowAsync((prefix, mayRead) => configuration.ListenAsync(prefix, mayRead, last.Value, context.RequestAborted));
         return events.ToStream();

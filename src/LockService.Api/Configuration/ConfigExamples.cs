@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Configuration;
 
-/// <summary>The document's examples about configuration.</summary>
+/// <summary>OpenAPI examples for the configuration endpoints.</summary>
 internal static class ConfigExamples
 {
     private const string Members = """

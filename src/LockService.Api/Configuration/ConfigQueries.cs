@@ -2,15 +2,16 @@ using System.Reflection;
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Transactions;
+using LockService.Contracts.Validation;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Configuration;
 
-/// <summary>Which version of a key is asked for, and how long to wait for news.</summary>
-/// <param name="Version">Null for the newest.</param>
-/// <param name="Wait">0 to 10 minutes.</param>
+/// <summary>The query parameters for reading a configuration key.</summary>
+/// <param name="Version">The version to read, or null for the latest.</param>
+/// <param name="Wait">The maximum time to wait, from 0 to 10 minutes.</param>
 internal readonly record struct ConfigQuery(long? Version, TimeSpan Wait) : IEndpointParameterMetadataProvider
 {
     private const string VersionParameter = "version";
@@ -27,48 +28,40 @@ internal readonly record struct ConfigQuery(long? Version, TimeSpan Wait) : IEnd
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(QueryNumbers.Describe(VersionParameter, "An earlier version; the history tells which are kept.", 1));
+        builder.Metadata.Add(
+            QueryNumbers.Describe(
+                VersionParameter,
+                "The version to read instead of the latest. The key's history lists the available versions.",
+                1
+            )
+        );
         builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for a change, in milliseconds."));
     }
 }
 
-/// <summary>Why a key is set.</summary>
-/// <param name="Text">Null if the caller does not say.</param>
+/// <summary>The comment to store with a new version of a key.</summary>
+/// <param name="Text">The comment, or null if the client sent none.</param>
 internal readonly record struct CommentInQuery(string? Text) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "comment";
-    private const int MaxLength = 200;
+
+    private static readonly TextAttribute s_format = new(PutConfigOperation.MaxCommentLength);
 
     public static ValueTask<CommentInQuery> BindAsync(HttpContext context)
     {
         var errors = new RequestErrors();
         string? text = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
-        if (text is not null)
-        {
-            errors.RequireText(Parameter, text, MaxLength);
-        }
-
+        errors.Validate(Parameter, text, s_format);
         return errors.None ? new(new CommentInQuery(text)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
         builder.Metadata.Add(
-            new ParameterMetadata(
-                ParameterLocation.Query,
-                Parameter,
-                "Why, for the history.",
-                new()
-                {
-                    Type = JsonSchemaType.String,
-                    MinLength = 1,
-                    MaxLength = MaxLength,
-                    Pattern = LeaseIds.Pattern,
-                }
-            )
+            new ParameterMetadata(ParameterLocation.Query, Parameter, "A comment for the key's version history.", s_format.ToSchema())
         );
 }
 
-/// <summary>Whether a list is to have the bodies.</summary>
+/// <summary>Whether a list of keys should include their values.</summary>
 internal readonly record struct ValuesInQuery(bool AreWanted) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "values";
@@ -90,14 +83,14 @@ internal readonly record struct ValuesInQuery(bool AreWanted) : IEndpointParamet
             new ParameterMetadata(
                 ParameterLocation.Query,
                 Parameter,
-                "Whether to list the bodies, too.",
+                "Whether to include the values.",
                 new() { Type = JsonSchemaType.Boolean, Default = false }
             )
         );
 }
 
-/// <summary>The lease with which a key is to go.</summary>
-/// <param name="LeaseId">Null for none.</param>
+/// <summary>The lease to bind a key to.</summary>
+/// <param name="LeaseId">The lease id, or null if the key is not to be bound.</param>
 internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "leaseId";
@@ -108,15 +101,15 @@ internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParamet
         string? leaseId = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
         if (leaseId is not null)
         {
-            errors.RequireLeaseId(Parameter, leaseId);
+            errors.Validate(Parameter, leaseId, StringFormats.LeaseId);
+            if (!errors.None)
+            {
+                throw new ProblemException(new InvalidRequest(errors));
+            }
+
+            AccessCheck.Require(context, new RequestedResources { LeaseIds = { leaseId } });
         }
 
-        if (!errors.None)
-        {
-            throw new ProblemException(new InvalidRequest(errors));
-        }
-
-        AccessCheck.Require(context, errors);
         return new(new LeaseInQuery(leaseId));
     }
 
@@ -125,17 +118,12 @@ internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParamet
             new ParameterMetadata(
                 ParameterLocation.Query,
                 Parameter,
-                "A lease of your own: the key goes in the moment in which that ends. At most 100 keys a lease.",
-                new()
-                {
-                    Type = JsonSchemaType.String,
-                    MinLength = 1,
-                    MaxLength = LeaseIds.MaxLength,
-                    Pattern = LeaseIds.Pattern,
-                }
+                "Binds the key to a lease that you hold, so that the key is deleted when the lease ends. A lease can have up to 100 "
+                    + "keys.",
+                StringFormats.LeaseId.ToSchema()
             )
         );
 
-    /// <summary>Hides the secret.</summary>
+    /// <summary>Keeps the lease id out of logs.</summary>
     public override string ToString() => "a lease";
 }

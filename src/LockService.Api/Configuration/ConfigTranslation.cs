@@ -4,30 +4,34 @@ using System.Text.Json;
 using System.Text.Unicode;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Configuration;
 using LockService.Recipes;
+using LockService.Recipes.Configuration.Storage;
 
 namespace LockService.Api.Configuration;
 
-/// <summary>Configuration, from the terms of the recipes to those of the contract.</summary>
+/// <summary>Maps the recipes' configuration types to the API's response types.</summary>
 internal static class ConfigTranslation
 {
-    /// <summary>The most bytes of the keys in one page, if these have bodies. What is around them has room in 4 MiB, too.</summary>
+    /// <summary>
+    /// The maximum size of the items in a page that includes values. It leaves 1 KiB of the 4 MiB limit for the enclosing JSON.
+    /// </summary>
     private const long MaxPageBytes = (4 * 1024 * 1024) - 1024;
 
-    /// <summary>Levels of an answer around a body in it: the answer, its list, and the key.</summary>
+    /// <summary>The nesting levels around a value in a list response: the response object, the items array and the item.</summary>
     private const int LevelsAround = 3;
 
-    /// <summary>The entity tag of a key: a change of it can depend on that.</summary>
+    /// <summary>The entity tag of the key's current state, which conditional writes accept.</summary>
     internal static string EntityTag(this ConfigState state) => Preconditions.TagOf(state.Tag);
 
-    /// <summary>The entity tag of one version, whatever becomes of the key. No change can depend on it.</summary>
+    /// <summary>The entity tag of one immutable version. Conditional writes never match it.</summary>
     internal static string EntityTagOfVersion(this ConfigState state) =>
         string.Create(CultureInfo.InvariantCulture, $"\"{state.Version}-{state.BodyName}\"");
 
     internal static ConfigReply ToReply(this ConfigState state) =>
         new(state.Key, state.Version, state.Size, state.ContentType, state.ModifiedAt, state.ModifiedBy, state.Comment);
 
-    /// <summary>A key with its body in the form that suits it, if that was asked for.</summary>
+    /// <summary>Converts a key to a list item. If the value was read, it is included as JSON, text or Base64.</summary>
     internal static ConfigItem ToItem(this ConfigValue value)
     {
         ConfigState state = value.State;
@@ -45,7 +49,7 @@ internal static class ConfigTranslation
             Base64: null
         );
         return value.Body is not { } body ? item
-            : IsDeclaredJson(state.ContentType) && AnyBody.IsJson(body, ContractJson.MaxDepth - LevelsAround)
+            : IsDeclaredJson(state.ContentType) && AnyBody.IsJson(body.Span, ContractJson.MaxDepth - LevelsAround)
                 ? item with
                 {
                     Value = new JsonText(body),
@@ -55,7 +59,8 @@ internal static class ConfigTranslation
     }
 
     /// <summary>
-    /// A page, which ends early where the answer would be too long. In JSON a body can have six times the bytes that the recipe has counted.
+    /// Converts a page, and truncates it if the response would be too large. The recipe limits the raw bytes, but JSON escaping can make a
+    /// value six times as large.
     /// </summary>
     internal static ConfigListReply ToReply(this Page<ConfigValue> page)
     {
@@ -68,12 +73,13 @@ internal static class ConfigTranslation
         return new ConfigListReply(
             items,
             cut ?? page.Next,
-            cut is null ? page.Prefixes : page.Prefixes?.Where(one => string.CompareOrdinal(one, cut) < 0).ToList()
+            cut is null ? page.Prefixes : page.Prefixes?.Where(one => ResourceName.Order.Compare(one, cut) < 0).ToList(),
+            page.UnreadableReplies()
         );
     }
 
     internal static EventStream ToStream(this Subscription<ConfigEvent> events) =>
-        new(events, async (most, cancellation) => [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) => [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]);
 
     private static SentEvent ToSent(ConfigEvent one) =>
         new(
@@ -90,12 +96,12 @@ internal static class ConfigTranslation
             }
         );
 
-    /// <summary>With the comma behind it.</summary>
+    /// <summary>The item's serialized size, including the comma that follows it.</summary>
     private static int LengthOf(ConfigItem item) => JsonSerializer.SerializeToUtf8Bytes(item, ContractJson.Of<ConfigItem>()).Length + 1;
 
     private static ConfigItem ToItem(ConfigState state) => new ConfigValue(state, Body: null).ToItem();
 
-    /// <summary>A transaction that reads what it has written does not know the tag yet.</summary>
+    /// <summary>Returns null if a transaction reads its own write, because the tag is not known until the commit.</summary>
     private static string? EtagIn(ConfigState state) => state.Tag == 0 ? null : state.EntityTag();
 
     private static bool IsDeclaredJson(string contentType)

@@ -2,26 +2,27 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Counters;
 using LockService.Recipes;
+using LockService.Recipes.Counters;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Counters;
 
-/// <summary>Counters of 64 bits.</summary>
+/// <summary>The endpoints for atomic 64-bit counters.</summary>
 internal static class CounterEndpoints
 {
     public static void MapCounters(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder counters = routes
             .MapGroup("/v1/counters")
-            .WithTag("Counters", "Counters of 64 bits.")
+            .WithTag("Counters", "Atomic 64-bit counters.")
             .WithMetadata(CounterExamples.All)
             .WithStoreProblems()
             .WithPermission("counters");
-        counters.MapRead("", ListAsync).WithName("listCounters");
+        counters.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listCounters");
         counters.MapPost("/{name}/increment", IncrementAsync).WithName("incrementCounter").WithCommandProblems().TakingIdempotencyKeys();
-        counters.MapRead("/{name}", GetAsync).WithName("getCounter").WithProblems(ProblemKind.TooManyWaiters);
+        counters.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getCounter").WithProblems(ProblemKind.TooManyWaiters);
         counters
             .MapPut("/{name}", SetAsync)
             .WithName("setCounter")
@@ -39,31 +40,34 @@ internal static class CounterEndpoints
 
     /// <summary>List counters</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last
-    /// one. Reflects every change acknowledged before; a page of counters is read in one request.
+    /// Returns up to `limit` counters whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. The
+    /// page reflects every change that was acknowledged before the request.
     /// </remarks>
-    private static async Task<Answer<CounterListReply>> ListAsync(
+    private static async Task<OkJson<CounterListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        CounterRecipe counters,
+        CancellationToken cancellationToken
     )
     {
         Page<CounterState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Counters.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => counters.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(new CounterListReply([.. page.Items.Select(counter => counter.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new CounterListReply([.. page.Items.Select(counter => counter.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
-    /// <summary>Add to a counter</summary>
+    /// <summary>Increment a counter</summary>
     /// <remarks>
-    /// Creates the counter if it does not exist. `by: n` reserves the block `previous + 1` to `value` for the caller. A result out of `min` and
-    /// `max`, or of 64 bits, is refused and changes nothing.
+    /// Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers
+    /// from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with
+    /// `counter-out-of-range` and the counter is unchanged.
     /// </remarks>
-    private static async Task<Results<Answer<IncrementReply>, CounterOutOfRange>> IncrementAsync(
+    private static async Task<Results<OkJson<IncrementReply>, CounterOutOfRange>> IncrementAsync(
         Command<IncrementRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        CounterRecipe counters,
+        CancellationToken cancellationToken
     )
     {
         (string name, IncrementRequest body, KeyedRequest? key) = command;
@@ -75,33 +79,34 @@ internal static class CounterEndpoints
             Initial = body.Initial,
             Key = key,
         };
-        IncrementResult result = await coordination.Counters.IncrementAsync(name, options, cancellation);
+        IncrementResult result = await counters.IncrementAsync(name, options, cancellationToken);
         return result.InRange
-            ? JsonAnswer.Ok(new IncrementReply(name, result.Value, result.Previous))
+            ? JsonResults.Ok(new IncrementReply(name, result.Value, result.Previous))
             : CounterOutOfRange.WhenChanged(name, result.Value);
     }
 
-    /// <summary>Read a counter, or wait for a value</summary>
+    /// <summary>Get a counter, or wait for a value</summary>
     /// <remarks>
-    /// Linearizable. The ETag is strong and changes with every change of the counter. With `atLeast` or `atMost` it is answered once the counter is so; a
-    /// value that it had for a moment only may be missed. With decrements that is a count-down latch. With `If-None-Match` it is 304 if the counter has not
-    /// changed, and with `waitMs`, too, only when the time is over.
+    /// The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for
+    /// the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be
+    /// missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change
+    /// and otherwise returns 304.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<CounterReply>, NotModified, CounterNotFound, CounterOutOfRange>> GetAsync(
+    private static async Task<Results<TaggedJson<CounterReply>, NotModified, CounterNotFound, CounterOutOfRange>> GetAsync(
         NameInPath path,
         CounterQuery query,
-        KnownTags known,
-        Coordination coordination,
-        CancellationToken cancellation
+        IfNoneMatchHeader known,
+        CounterRecipe counters,
+        CancellationToken cancellationToken
     )
     {
-        CounterState? counter = await coordination.Counters.WaitAsync(
+        CounterState? counter = await counters.WaitAsync(
             path.Name,
             query.AtLeast,
             query.AtMost,
             known.Versions,
             query.Wait,
-            cancellation
+            cancellationToken
         );
         return counter is null ? new CounterNotFound(path.Name)
             : counter.Value < query.AtLeast || counter.Value > query.AtMost ? CounterOutOfRange.WhenRead(path.Name, counter.Value)
@@ -111,37 +116,40 @@ internal static class CounterEndpoints
 
     /// <summary>Set a counter</summary>
     /// <remarks>
-    /// Creates the counter if it does not exist. With `If-Match` only if it exists and has one of the entity tags, or any (`*`); with
-    /// `If-None-Match: *` only if it does not exist.
+    /// Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter's `ETag` in `If-Match`.
+    /// `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<CounterReply>, CounterChanged>> SetAsync(
+    private static async Task<Results<TaggedJson<CounterReply>, CounterChanged>> SetAsync(
         Command<SetCounterRequest> command,
         Preconditions conditions,
-        Coordination coordination,
-        CancellationToken cancellation
+        CounterRecipe counters,
+        CancellationToken cancellationToken
     )
     {
-        CounterState? counter = await coordination.Counters.SetAsync(
+        CounterState? counter = await counters.SetAsync(
             command.Name,
             command.Body.Value!.Value,
             conditions.ToCondition(),
             command.Key,
-            cancellation
+            cancellationToken
         );
         return counter is null ? new CounterChanged(command.Name) : Tagged(counter);
     }
 
-    /// <summary>Remove a counter</summary>
-    /// <remarks>With `If-Match` only if it has one of the entity tags. The next increment creates it again; its version goes on rising.</remarks>
+    /// <summary>Delete a counter</summary>
+    /// <remarks>
+    /// Send `If-Match` to delete the counter only if it has not changed. The next increment creates the counter again, with a higher
+    /// version than before.
+    /// </remarks>
     private static async Task<Results<NoContent, CounterNotFound, CounterChanged>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        CounterRecipe counters,
+        CancellationToken cancellationToken
     )
     {
-        RemoveResult result = await coordination.Counters.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellation);
+        RemoveResult result = await counters.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken);
         return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
@@ -150,5 +158,5 @@ internal static class CounterEndpoints
         };
     }
 
-    private static TaggedAnswer<CounterReply> Tagged(CounterState counter) => new(counter.ToReply(), counter.Version);
+    private static TaggedJson<CounterReply> Tagged(CounterState counter) => new(counter.ToReply(), counter.Version);
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Counters;
 
-/// <summary>The document's examples about counters.</summary>
+/// <summary>OpenAPI examples for the counter endpoints.</summary>
 internal static class CounterExamples
 {
     private const string CounterReply =

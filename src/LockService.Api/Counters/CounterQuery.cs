@@ -1,15 +1,14 @@
 using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Counters;
 
-/// <summary>Which value of a counter to wait for, and for how long.</summary>
-/// <param name="AtLeast">The smallest one.</param>
-/// <param name="AtMost">The largest one.</param>
-/// <param name="Wait">0 to 10 minutes.</param>
+/// <summary>The query parameters for waiting until a counter's value is in a range.</summary>
+/// <param name="AtLeast">The minimum value, inclusive.</param>
+/// <param name="AtMost">The maximum value, inclusive.</param>
+/// <param name="Wait">The maximum time to wait, from 0 to 10 minutes.</param>
 internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan Wait) : IEndpointParameterMetadataProvider
 {
     private const string AtLeastParameter = "atLeast";
@@ -25,7 +24,7 @@ internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan
         );
         if (query.AtLeast > query.AtMost)
         {
-            errors.Add(AtLeastParameter, "must not be greater than atMost.");
+            errors.Add(AtLeastParameter, $"must not be greater than atMost ({query.AtMost}), but is {query.AtLeast}.");
         }
 
         return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
@@ -33,10 +32,12 @@ internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(QueryNumbers.Describe(AtLeastParameter, "Answer once the counter is at least this."));
-        builder.Metadata.Add(QueryNumbers.Describe(AtMostParameter, "Answer once the counter is at most this."));
+        builder.Metadata.Add(QueryNumbers.Describe(AtLeastParameter, "Wait until the value is at least this number."));
+        builder.Metadata.Add(QueryNumbers.Describe(AtMostParameter, "Wait until the value is at most this number."));
         builder.Metadata.Add(
-            QueryNumbers.DescribeWait("How long to wait for that, in milliseconds. A counter that does not exist is waited for, too.")
+            QueryNumbers.DescribeWait(
+                "How long to wait, in milliseconds. If the counter does not exist, the request also waits for it to be created."
+            )
         );
     }
 }

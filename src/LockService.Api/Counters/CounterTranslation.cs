@@ -1,9 +1,9 @@
-using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Contracts.Counters;
+using LockService.Recipes.Counters;
 
 namespace LockService.Api.Counters;
 
-/// <summary>Counters, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps the recipes' counter types to the API's response types.</summary>
 internal static class CounterTranslation
 {
     internal static CounterReply ToReply(this CounterState counter) =>

@@ -2,15 +2,19 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Dapr;
 using LockService.Recipes;
+using LockService.Recipes.Locks;
 
 namespace LockService.Api.Dapr;
 
-/// <summary>Locks for programs that use those of Dapr: they talk to this service as if it were their sidecar.</summary>
+/// <summary>A Dapr-compatible lock API. An application that uses Dapr's locks can call this service in place of its sidecar.</summary>
 internal static class DaprEndpoints
 {
-    /// <summary>Where metadata has the owner. Only locks that were taken here have it, so that an owner's name ends no other lease.</summary>
+    /// <summary>
+    /// The metadata key that stores the Dapr owner. Unlock searches by this key, so it cannot release an ordinary lease that merely has the
+    /// same owner.
+    /// </summary>
     private const string Owner = "lockOwner";
 
     private const int Unlocked = 0;
@@ -21,27 +25,27 @@ internal static class DaprEndpoints
     {
         RouteGroupBuilder dapr = routes
             .MapGroup("/v1.0-alpha1")
-            .WithTag("Dapr", "Dapr's lock API, for programs that use it already.")
-            .WithMetadata(DaprExamples.All, OtherKeyPlace.Header("dapr-api-token"))
+            .WithTag("Dapr", "A lock API compatible with Dapr's distributed lock building block.")
+            .WithMetadata(DaprExamples.All, AlternativeKeyLocation.Header("dapr-api-token"))
             .WithStoreProblems()
             .WithPermission("locks", isNamedInPath: false);
         dapr.MapPost("/lock/{name}", LockAsync).WithName("lockForDapr").WithCommandProblems().TakingIdempotencyKeys();
         dapr.MapPost("/unlock/{name}", UnlockAsync).WithName("unlockForDapr").WithCommandProblems().TakingIdempotencyKeys();
     }
 
-    /// <summary>Lock a resource as with Dapr</summary>
+    /// <summary>Acquire a lock (Dapr API)</summary>
     /// <remarks>
-    /// The path names the store. The lock `store:resource` is one like all others: `GET /v1/locks/store:resource` shows who has it. Dapr's locks can be neither
-    /// waited for nor renewed; `POST /v1/locks/{name}/acquire` can do both.
+    /// `name` is the Dapr lock store. The request acquires the ordinary lock `store:resourceId`, which you can inspect at `GET
+    /// /v1/locks/store:resourceId`. Dapr's API supports neither waiting nor renewal; use `/v1/locks` if you need them.
     /// </remarks>
-    private static async Task<Answer<DaprLockReply>> LockAsync(
+    private static async Task<OkJson<DaprLockReply>> LockAsync(
         Command<DaprLockRequest> command,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        string name = ForeignName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
+        string name = PrefixedName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
         var options = new AcquireOptions
         {
             Ttl = TimeSpan.FromSeconds(command.Body.ExpiryInSeconds!.Value),
@@ -50,29 +54,28 @@ internal static class DaprEndpoints
             Metadata = new Dictionary<string, string> { [Owner] = command.Body.LockOwner! },
             Key = command.Key,
         };
-        return JsonAnswer.Ok(
-            new DaprLockReply(await coordination.Locks.AcquireAsync(name, options, cancellation) is AcquireResult.Granted)
-        );
+        return JsonResults.Ok(new DaprLockReply(await locks.AcquireAsync(name, options, cancellationToken) is AcquireResult.Granted));
     }
 
-    /// <summary>Unlock a resource as with Dapr</summary>
+    /// <summary>Release a lock (Dapr API)</summary>
     /// <remarks>
-    /// Ends only what was locked with Dapr's API, by a caller with the same key or name. Status 0: it is unlocked. 1: it was not locked. 2: another owner has it.
+    /// Releases a lock that the same principal acquired through the Dapr API with the same `lockOwner`. `status` is 0 if the lock was
+    /// released, 1 if it was not held, and 2 if another owner holds it.
     /// </remarks>
-    private static async Task<Answer<DaprUnlockReply>> UnlockAsync(
+    private static async Task<OkJson<DaprUnlockReply>> UnlockAsync(
         Command<DaprUnlockRequest> command,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        string name = ForeignName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
-        FoundLease? found = await coordination.Locks.FindLeaseAsync(name, Owner, command.Body.LockOwner!, cancellation);
-        bool isOwn = found is not null && ReadableProof.CountsFor(context, "locks", name)(found.Principal);
+        string name = PrefixedName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
+        FoundLease? found = await locks.FindLeaseAsync(name, Owner, command.Body.LockOwner!, cancellationToken);
+        bool isOwn = found is not null && LeaseOwnership.MayActOn(context, "locks", name)(found.Principal);
         int status =
-            await coordination.Locks.ReleaseAsync(name, isOwn ? found!.LeaseId : "", command.Key) ? Unlocked
-            : (await coordination.Locks.GetAsync(name, cancellation)).Holders.Count == 0 ? NotLocked
+            await locks.ReleaseAsync(name, isOwn ? found!.LeaseId : "", command.Key) ? Unlocked
+            : (await locks.GetAsync(name, cancellationToken)).Holders.Count == 0 ? NotLocked
             : OfAnotherOwner;
-        return JsonAnswer.Ok(new DaprUnlockReply(status));
+        return JsonResults.Ok(new DaprUnlockReply(status));
     }
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Dapr;
 
-/// <summary>The document's examples about Dapr's lock API.</summary>
+/// <summary>OpenAPI examples for the Dapr endpoints.</summary>
 internal static class DaprExamples
 {
     internal static readonly Examples All = new("lockstore")

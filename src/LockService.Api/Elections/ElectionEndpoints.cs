@@ -3,19 +3,22 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Elections;
 using LockService.Recipes;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Leases;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Elections;
 
-/// <summary>One of many candidates leads, and everybody sees who.</summary>
+/// <summary>The endpoints for leader election.</summary>
 internal static class ElectionEndpoints
 {
     public static void MapElections(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder elections = routes
             .MapGroup("/v1/elections")
-            .WithTag("Elections", "One of many candidates leads, and everybody sees who.")
+            .WithTag("Elections", "Leader election.")
             .WithMetadata(ElectionExamples.All)
             .WithStoreProblems()
             .WithPermission("elections");
@@ -30,30 +33,36 @@ internal static class ElectionEndpoints
             .WithName("renewLeadership")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
+            .BypassingConnectionLimits();
         elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
-        elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        elections
+            .MapPost("/{name}/resign", ResignAsync)
+            .WithName("resign")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
         elections
             .MapDelete("/{name}", DeposeAsync)
             .WithName("deposeLeader")
             .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys();
-        elections.MapRead("/{name}", GetAsync).WithName("getElection").WithProblems(ProblemKind.TooManyWaiters);
-        elections.MapRead("", ListAsync).WithName("listElections");
+        elections.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getElection").WithProblems(ProblemKind.TooManyWaiters);
+        elections.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listElections");
         elections.MapGet("/{name}/events", ListenAsync).WithName("listenToElection").WithProblems(ProblemKind.TooManyWaiters);
     }
 
-    /// <summary>Stand as a candidate</summary>
+    /// <summary>Campaign for leadership</summary>
     /// <remarks>
-    /// Grants leadership, at once if nobody leads, or in arrival order within `waitMs`. It is yours until `ttlMs` after you sent this request, plus
-    /// `waitedMs` of the answer; renew it before. Hand `term` to everybody who takes your commands, so that they can refuse those of older leaders. A
-    /// candidate that is told `not-elected` never led. Disconnecting ends the candidacy.
+    /// Makes the candidate the leader. If there already is a leader, the request waits for up to `waitMs` and then fails with
+    /// `not-elected`, in which case the candidate never led. Candidates are elected by `priority`, then in arrival order; disconnecting
+    /// withdraws the candidate. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before
+    /// then. Send `term` with your commands, so that their recipients can reject commands from an earlier leader.
     /// </remarks>
-    private static async Task<Results<Answer<LeadershipReply>, NotElected, LeaseLost>> CampaignAsync(
+    private static async Task<Results<OkJson<LeadershipReply>, NotElected, LeaseLost>> CampaignAsync(
         Command<CampaignRequest> command,
-        Coordination coordination,
+        ElectionRecipe elections,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new CampaignOptions
@@ -68,68 +77,70 @@ internal static class ElectionEndpoints
             Key = command.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await coordination.Elections.CampaignAsync(command.Name, options, cancellation) switch
+        return await elections.CampaignAsync(command.Name, options, cancellationToken) switch
         {
-            CampaignResult.Elected(var leadership) => JsonAnswer.Ok(leadership.ToReply()),
-            CampaignResult.NotElected refusal => new NotElected(command.Name, refusal),
+            CampaignResult.Elected(var leadership) => JsonResults.Ok(leadership.ToReply()),
+            CampaignResult.NotElected rejection => new NotElected(command.Name, rejection),
             _ => new LeaseLost(),
         };
     }
 
     /// <summary>Renew leadership</summary>
-    /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
-    private static async Task<Results<Answer<LeadershipReply>, LeaseLost>> RenewAsync(
+    /// <remarks>
+    /// Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.
+    /// Fails with `lease-lost` if the lease has already ended.
+    /// </remarks>
+    private static async Task<Results<OkJson<LeadershipReply>, LeaseLost>> RenewAsync(
         Command<RenewRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        ElectionRecipe elections,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        return Answer(await coordination.Elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation));
+        return OkOrLeaseLost(await elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken));
     }
 
     /// <summary>Change the leader's value</summary>
-    /// <remarks>Only while it leads. Does not renew the lease: go on counting it from where you did.</remarks>
-    private static async Task<Results<Answer<LeadershipReply>, LeaseLost>> ProclaimAsync(
+    /// <remarks>
+    /// Publishes a new value without a new election. Only the current leader can do this. The request does not renew the lease.
+    /// </remarks>
+    private static async Task<Results<OkJson<LeadershipReply>, LeaseLost>> ProclaimAsync(
         Command<ProclaimRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        ElectionRecipe elections,
+        CancellationToken cancellationToken
     ) =>
-        Answer(
-            await coordination.Elections.ProclaimAsync(
-                command.Name,
-                command.Body.LeaseId,
-                command.Body.Value.ToRecipe(),
-                command.Key,
-                cancellation
-            )
+        OkOrLeaseLost(
+            await elections.ProclaimAsync(command.Name, command.Body.LeaseId, command.Body.Value.ToRecipe(), command.Key, cancellationToken)
         );
 
     /// <summary>Resign leadership</summary>
-    /// <remarks>The first in the queue leads next, or the candidate named as `successor`, if it stands. If several have that name, one of your own principal comes first.</remarks>
+    /// <remarks>
+    /// Ends the leader's lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is.
+    /// If several candidates have the successor's name, one that belongs to your principal is preferred.
+    /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> ResignAsync(
         Command<ResignRequest> command,
-        Coordination coordination,
+        ElectionRecipe elections,
         HttpContext context
     ) =>
-        await coordination.Elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.Principal)
+        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.Principal)
             ? TypedResults.NoContent()
             : new LeaseLost();
 
     /// <summary>Depose the leader</summary>
     /// <remarks>
-    /// Ends the present leader's lease at once, whoever it is; it learns that as `lease-lost`. The next candidate leads. Also answered with 204 if nobody led. Who did it, and
-    /// why, is logged.
+    /// Revokes the current leader's lease and elects the next candidate. The deposed leader gets `lease-lost` on its next request. Returns
+    /// 204 even if there was no leader. The caller and the reason are logged.
     /// </remarks>
     private static async Task<NoContent> DeposeAsync(
         NameInPath path,
         ReasonInQuery reason,
         KeyInHeader key,
-        Coordination coordination,
+        ElectionRecipe elections,
         HttpContext context
     )
     {
-        await coordination.Elections.DeposeAsync(
+        await elections.DeposeAsync(
             path.Name,
             new ForceReleaseOptions
             {
@@ -141,54 +152,59 @@ internal static class ElectionEndpoints
         return TypedResults.NoContent();
     }
 
-    /// <summary>See who leads and who stands</summary>
+    /// <summary>Get the leader, or wait for one</summary>
     /// <remarks>
-    /// Linearizable. With `waitMs` it is answered once there is a leader whose term is above `after`, or when the time is over. An election that nobody
-    /// stands in is answered as well, with `leader: null`: elections need no creation.
+    /// Returns the leader and the waiting candidates. The read is linearizable. With `waitMs`, the request waits until there is a leader
+    /// whose term is greater than `after`, and returns the current state if it times out. Elections do not need to be created, so an
+    /// unknown name returns `leader: null` rather than 404.
     /// </remarks>
-    private static async Task<Answer<ElectionReply>> GetAsync(
+    private static async Task<OkJson<ElectionReply>> GetAsync(
         NameInPath path,
         LeaderQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        ElectionRecipe elections,
+        CancellationToken cancellationToken
     )
     {
-        ElectionState state = await coordination.Elections.WaitForLeaderAsync(path.Name, query.After, query.Wait, cancellation);
-        return JsonAnswer.Ok(state.ToReply());
+        ElectionState state = await elections.WaitForLeaderAsync(path.Name, query.After, query.Wait, cancellationToken);
+        return JsonResults.Ok(state.ToReply());
     }
 
     /// <summary>List elections that have a leader</summary>
-    /// <remarks>Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.</remarks>
-    private static async Task<Answer<ElectionListReply>> ListAsync(
+    /// <remarks>
+    /// Returns up to `limit` elections whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
+    /// </remarks>
+    private static async Task<OkJson<ElectionListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        ElectionRecipe elections,
+        CancellationToken cancellationToken
     )
     {
         Page<ElectionState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Elections.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => elections.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(new ElectionListReply([.. page.Items.Select(state => state.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new ElectionListReply([.. page.Items.Select(state => state.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
-    /// <summary>Follow an election</summary>
+    /// <summary>Watch an election</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `elected`, `proclaimed`, `resigned`, `lost`. The first event is `resync` with the state of the election, and so
-    /// is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it.
-    /// The stream does not end.
+    /// Streams the server-sent events `elected`, `proclaimed`, `resigned` and `lost` until you disconnect. A `resync` event with the
+    /// election's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier
+    /// stream; if the instance no longer has that event, it sends `resync`.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        ElectionRecipe elections,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<ElectionEvent> events = await coordination.Elections.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<ElectionEvent> events = await elections.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 
-    private static Results<Answer<LeadershipReply>, LeaseLost> Answer(Leadership? leadership) =>
-        leadership is null ? new LeaseLost() : JsonAnswer.Ok(leadership.ToReply());
+    private static Results<OkJson<LeadershipReply>, LeaseLost> OkOrLeaseLost(Leadership? leadership) =>
+        leadership is null ? new LeaseLost() : JsonResults.Ok(leadership.ToReply());
 }

@@ -2,17 +2,17 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Elections;
 
-/// <summary>The document's examples about elections.</summary>
+/// <summary>OpenAPI examples for the election endpoints.</summary>
 internal static class ElectionExamples
 {
-    /// <summary>A leader, as all answers show one.</summary>
+    /// <summary>An example leader, shared by the response and error examples.</summary>
     internal const string Leader = """
         { "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "electedAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500 }
         """;
 
     private const string Leadership = $$"""
         { "name": "scheduler", "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "leaseId": "{{Examples.Lease}}",
-          "fencingToken": 4294967338, "ttlMs": 30000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
+          "fencingToken": 4294967338, "ttlMs": 600000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
     private const string State = $$"""{ "name": "scheduler", "leader": {{Leader}}, "candidates": ["node-5"] }""";
@@ -21,10 +21,10 @@ internal static class ElectionExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["campaign"] = """{ "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "ttlMs": 30000, "waitMs": 0 }""",
-            ["renewLeadership"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000 }""",
-            ["proclaim"] = $$"""{ "leaseId": "{{Examples.Lease}}", "value": { "address": "10.0.0.3:7001" } }""",
-            ["resign"] = $$"""{ "leaseId": "{{Examples.Lease}}", "successor": "node-5" }""",
+            ["campaign"] = """{ "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "ttlMs": 600000, "waitMs": 0 }""",
+            ["renewLeadership"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
+            ["proclaim"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "value": { "address": "10.0.0.3:7001" } }""",
+            ["resign"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "successor": "node-5" }""",
         },
         Replies = new Dictionary<string, string>
         {

@@ -1,13 +1,15 @@
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Contracts.Elections;
 using LockService.Recipes;
+using LockService.Recipes.Elections;
 
 namespace LockService.Api.Elections;
 
-/// <summary>Elections, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps between the recipes' election types and the API's request and response types.</summary>
 internal static class ElectionTranslation
 {
-    /// <summary>A value that is left out is null.</summary>
+    /// <summary>Converts an omitted value to JSON null.</summary>
     internal static ReadOnlyMemory<byte> ToRecipe(this JsonText value) => value.IsMissing ? "null"u8.ToArray() : value.Utf8;
 
     internal static LeadershipReply ToReply(this Leadership leadership) =>
@@ -30,7 +32,9 @@ internal static class ElectionTranslation
         new(leader.Candidate, new JsonText(leader.Value), leader.Term, leader.ElectedAt, leader.Remaining?.ToMilliseconds());
 
     internal static EventStream ToStream(this Subscription<ElectionEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static SentEvent ToSent(ElectionEvent one)
     {

@@ -1,14 +1,13 @@
 using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Elections;
 
-/// <summary>Which leader to wait for, and for how long.</summary>
-/// <param name="After">The term that the leader's must be above.</param>
-/// <param name="Wait">0 to 10 minutes.</param>
+/// <summary>The query parameters for waiting until an election has a leader.</summary>
+/// <param name="After">Wait for a leader whose term is greater than this one.</param>
+/// <param name="Wait">The maximum time to wait, from 0 to 10 minutes.</param>
 internal readonly record struct LeaderQuery(long After, TimeSpan Wait) : IEndpointParameterMetadataProvider
 {
     private const string AfterParameter = "after";
@@ -25,7 +24,9 @@ internal readonly record struct LeaderQuery(long After, TimeSpan Wait) : IEndpoi
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(QueryNumbers.Describe(AfterParameter, "Wait for a leader of a later term than this.", 0, standard: 0));
+        builder.Metadata.Add(
+            QueryNumbers.Describe(AfterParameter, "Wait for a leader whose term is greater than this one.", 0, standard: 0)
+        );
         builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for a leader, in milliseconds."));
     }
 }

@@ -2,26 +2,27 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Fences;
 using LockService.Recipes;
+using LockService.Recipes.Fences;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Fences;
 
-/// <summary>Fences for resources that cannot remember a fencing token.</summary>
+/// <summary>The endpoints for fences, which track the highest fencing token on behalf of an external resource.</summary>
 internal static class FenceEndpoints
 {
     public static void MapFences(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder fences = routes
             .MapGroup("/v1/fences")
-            .WithTag("Fences", "For resources that cannot remember the highest fencing token.")
+            .WithTag("Fences", "Fencing token checks for resources that cannot store the highest token themselves.")
             .WithMetadata(FenceExamples.All)
             .WithStoreProblems()
             .WithPermission("fences");
         fences.MapPost("/{name}/pass", PassAsync).WithName("passFence").WithCommandProblems().TakingIdempotencyKeys();
-        fences.MapRead("/{name}", GetAsync).WithName("getFence");
-        fences.MapRead("", ListAsync).WithName("listFences");
+        fences.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getFence");
+        fences.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listFences");
         fences
             .MapDelete("/{name}", RemoveAsync)
             .WithName("removeFence")
@@ -30,54 +31,62 @@ internal static class FenceEndpoints
             .TakingReasons();
     }
 
-    /// <summary>Pass a fence</summary>
+    /// <summary>Check a token against a fence</summary>
     /// <remarks>
-    /// Refused if a higher token has ever passed. Do it right before each write to the resource: this keeps out who comes late, not who pauses in between.
-    /// Not for semaphores, whose holders' tokens differ. A fence is made by the first one who passes, and remembers until it is removed.
+    /// Records the fencing token, or fails with `stale-token` if a higher token has already passed. Call it immediately before each write
+    /// to the protected resource. It stops a holder that has been superseded, but not one that stalls between this check and its write. Do
+    /// not use it with semaphores, whose concurrent holders have different tokens. The first request creates the fence, which exists until
+    /// you delete it.
     /// </remarks>
-    private static async Task<Results<Answer<FenceReply>, StaleToken>> PassAsync(
+    private static async Task<Results<OkJson<FenceReply>, StaleToken>> PassAsync(
         Command<PassRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        FenceRecipe fences,
+        CancellationToken cancellationToken
     )
     {
-        FenceResult result = await coordination.Fences.PassAsync(command.Name, command.Body.FencingToken!.Value, command.Key, cancellation);
-        return result.Passed ? JsonAnswer.Ok(new FenceReply(command.Name, result.Highest)) : new StaleToken(command.Name, result.Highest);
+        FenceResult result = await fences.PassAsync(command.Name, command.Body.FencingToken!.Value, command.Key, cancellationToken);
+        return result.Passed ? JsonResults.Ok(new FenceReply(command.Name, result.Highest)) : new StaleToken(command.Name, result.Highest);
     }
 
-    /// <summary>Read a fence</summary>
-    /// <remarks>Linearizable.</remarks>
-    private static async Task<Results<Answer<FenceReply>, FenceNotFound>> GetAsync(
+    /// <summary>Get a fence</summary>
+    /// <remarks>Returns the highest token that has passed the fence. The read is linearizable.</remarks>
+    private static async Task<Results<OkJson<FenceReply>, FenceNotFound>> GetAsync(
         NameInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
+        FenceRecipe fences,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Fences.GetAsync(path.Name, cancellation) is { } highest
-            ? JsonAnswer.Ok(new FenceReply(path.Name, highest))
+        await fences.GetAsync(path.Name, cancellationToken) is { } highest
+            ? JsonResults.Ok(new FenceReply(path.Name, highest))
             : new FenceNotFound(path.Name);
 
     /// <summary>List fences</summary>
-    /// <remarks>Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.</remarks>
-    private static async Task<Answer<FenceListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    /// <remarks>
+    /// Returns up to `limit` fences whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
+    /// </remarks>
+    private static async Task<OkJson<FenceListReply>> ListAsync(PageQuery query, FenceRecipe fences, CancellationToken cancellationToken)
     {
         Page<FenceState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Fences.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => fences.ListAsync(prefix, after, limit, cancellationToken),
             fence => fence.Resource
         );
-        return JsonAnswer.Ok(
-            new FenceListReply([.. page.Items.Select(fence => new FenceReply(fence.Resource, fence.Highest))], page.Next, page.Prefixes)
+        return JsonResults.Ok(
+            new FenceListReply(
+                [.. page.Items.Select(fence => new FenceReply(fence.Resource, fence.Highest))],
+                page.Next,
+                page.Prefixes,
+                page.UnreadableReplies()
+            )
         );
     }
 
-    /// <summary>Remove a fence</summary>
-    /// <remarks>It forgets the highest token: any token may pass again. For resources that are gone.</remarks>
+    /// <summary>Delete a fence</summary>
+    /// <remarks>
+    /// Discards the highest token, so that any token can pass again. Use it when the protected resource no longer exists.
+    /// </remarks>
     private static async Task<Results<NoContent, FenceNotFound>> RemoveAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
-    ) =>
-        await coordination.Fences.RemoveAsync(path.Name, key.Request, cancellation)
-            ? TypedResults.NoContent()
-            : new FenceNotFound(path.Name);
+        FenceRecipe fences,
+        CancellationToken cancellationToken
+    ) => await fences.RemoveAsync(path.Name, key.Request, cancellationToken) ? TypedResults.NoContent() : new FenceNotFound(path.Name);
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Fences;
 
-/// <summary>The document's examples about fences.</summary>
+/// <summary>OpenAPI examples for the fence endpoints.</summary>
 internal static class FenceExamples
 {
     private const string Fence = """{ "resource": "archive", "highest": 4294967338 }""";

@@ -3,19 +3,21 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Groups;
 using LockService.Recipes;
+using LockService.Recipes.Groups;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Groups;
 
-/// <summary>Who is there, and who does what.</summary>
+/// <summary>The endpoints for group membership and partition assignment.</summary>
 internal static class GroupEndpoints
 {
     public static void MapGroups(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder groups = routes
             .MapGroup("/v1/groups")
-            .WithTag("Groups", "Who is there, and who does what.")
+            .WithTag("Groups", "Group membership and partition assignment.")
             .WithMetadata(GroupExamples.All)
             .WithStoreProblems()
             .WithPermission("groups");
@@ -26,8 +28,18 @@ internal static class GroupEndpoints
             .WithProblem<GroupFullException>(GroupProblems.Full)
             .WithProblem<NameTakenException>(ProblemKind.NameTaken)
             .TakingIdempotencyKeys();
-        groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        groups
+            .MapPost("/{name}/renew", RenewAsync)
+            .WithName("renewMember")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
+        groups
+            .MapPost("/{name}/leave", LeaveAsync)
+            .WithName("leaveGroup")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
         groups
             .MapPost("/{name}/assignment", AssignAsync)
             .WithName("getAssignment")
@@ -40,143 +52,144 @@ internal static class GroupEndpoints
             .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys()
             .TakingReasons();
-        groups.MapRead("/{name}", GetAsync).WithName("getGroup").WithProblems(ProblemKind.TooManyWaiters);
-        groups.MapRead("", ListAsync).WithName("listGroups");
+        groups.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getGroup").WithProblems(ProblemKind.TooManyWaiters);
+        groups.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listGroups");
         groups.MapGet("/{name}/events", ListenAsync).WithName("listenToGroup").WithProblems(ProblemKind.TooManyWaiters);
     }
 
     /// <summary>Join a group</summary>
     /// <remarks>
-    /// You are a member until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew the lease before. A process that restarts joins again
-    /// under the same name, and takes the place of its former self: that one's lease ends at once, and nobody sees it leave. A name that another principal has
-    /// is `name-taken`, unless you have `admin` on the group.
+    /// Grants a membership lease, which is valid for `waitedMs` + `ttlMs`, counted from when you sent the request; renew it before then. A
+    /// restarted process should join under the same name. Its old lease then ends immediately, and watchers do not see the member leave. If
+    /// the name belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.
     /// </remarks>
-    private static async Task<Results<Answer<MemberLeaseReply>, LeaseLost>> JoinAsync(
+    private static async Task<Results<OkJson<MemberLeaseReply>, LeaseLost>> JoinAsync(
         Command<JoinRequest> command,
-        Coordination coordination,
+        GroupRecipe groups,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new JoinOptions
         {
             Member = command.Body.Member,
             Principal = context.Principal,
-            MayReplace = ReadableProof.CountsFor(context, "groups", command.Name),
+            MayReplace = LeaseOwnership.MayActOn(context, "groups", command.Name),
             Data = command.Body.Data.ToRecipe(),
             Weight = command.Body.Weight,
             Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
             Key = command.Key,
         };
-        return Answer(await coordination.Groups.JoinAsync(command.Name, options, cancellation));
+        return OkOrLeaseLost(await groups.JoinAsync(command.Name, options, cancellationToken));
     }
 
-    /// <summary>Stay in a group</summary>
+    /// <summary>Renew a membership</summary>
     /// <remarks>
-    /// The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. With `data` everybody sees that from now on. Any
-    /// instance can do it.
+    /// Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL, and `data` to replace the
+    /// member's published data. Any instance can renew any lease.
     /// </remarks>
-    private static async Task<Results<Answer<MemberLeaseReply>, LeaseLost>> RenewAsync(
+    private static async Task<Results<OkJson<MemberLeaseReply>, LeaseLost>> RenewAsync(
         Command<RenewMemberRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        GroupRecipe groups,
+        CancellationToken cancellationToken
     )
     {
         RenewMemberRequest body = command.Body;
         TimeSpan? ttl = body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
         ReadOnlyMemory<byte>? data = body.Data.IsMissing || body.Data.IsNull ? default(ReadOnlyMemory<byte>?) : body.Data.Utf8;
-        return Answer(await coordination.Groups.RenewAsync(command.Name, body.LeaseId, ttl, data, command.Key, cancellation));
+        return OkOrLeaseLost(await groups.RenewAsync(command.Name, body.LeaseId, ttl, data, command.Key, cancellationToken));
     }
 
     /// <summary>Leave a group</summary>
-    /// <remarks>What the member worked on goes to the others.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, Coordination coordination) =>
-        await coordination.Groups.LeaveAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+    /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
+    private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(Command<ReleaseRequest> command, GroupRecipe groups) =>
+        await groups.LeaveAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Remove a member</summary>
-    /// <remarks>Ends the member's lease at once, whoever it is; it learns that as `lease-lost`, and its work goes to the others. It can join again.</remarks>
+    /// <remarks>
+    /// Revokes a member's lease and reassigns its partitions. The member gets `lease-lost` on its next request, and can join again.
+    /// </remarks>
     private static async Task<Results<NoContent, NoSuchMember>> RemoveAsync(
         NameInPath path,
         MemberInQuery member,
         KeyInHeader key,
-        Coordination coordination
+        GroupRecipe groups
     ) =>
-        await coordination.Groups.RemoveAsync(path.Name, member.Name, key.Request)
-            ? TypedResults.NoContent()
-            : new NoSuchMember(path.Name, member.Name);
+        await groups.RemoveAsync(path.Name, member.Name, key.Request) ? TypedResults.NoContent() : new NoSuchMember(path.Name, member.Name);
 
-    /// <summary>Get your share of the work</summary>
+    /// <summary>Get a member's partition assignment</summary>
     /// <remarks>
-    /// All members that call this share the partitions by their weights. Each partition is one member's at a time, like an exclusive lock. Work on those in
-    /// `assigned` as long as your lease lasts, and show their tokens to whatever you write to. Stop working on those in `revoked`, and then send them back
-    /// as `released` of your next call: only then somebody else gets them. Call again within `syncAfterMs`, one call at a time; with `after` and `waitMs` the
-    /// answer is held back until the assignment has changed. This does not renew the lease.
+    /// The partitions are divided among the members that call this endpoint, in proportion to their weights. A partition has at most one
+    /// owner at a time. Work on the `assigned` partitions while your lease is valid, and send their fencing tokens with your writes. Stop
+    /// working on the `revoked` partitions and list them in `released` in your next request; only then are they reassigned. Call again
+    /// within `syncAfterMs`, with one request in flight at a time. With `after` and `waitMs`, the request waits for the assignment to
+    /// change. It does not renew the lease.
     /// </remarks>
-    private static async Task<Results<Answer<AssignmentReply>, LimitMismatch, LeaseLost>> AssignAsync(
+    private static async Task<Results<OkJson<AssignmentReply>, LimitMismatch, LeaseLost>> AssignAsync(
         Command<AssignmentRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        GroupRecipe groups,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Groups.AssignAsync(command.Name, command.Body.LeaseId, command.Body.ToRecipe(command.Key), cancellation) switch
+        await groups.AssignAsync(command.Name, command.Body.LeaseId, command.Body.ToRecipe(command.Key), cancellationToken) switch
         {
-            AssignmentResult.Assigned assigned => JsonAnswer.Ok(assigned.ToReply()),
+            AssignmentResult.Assigned assigned => JsonResults.Ok(assigned.ToReply()),
             AssignmentResult.OtherNumber(var number) => new LimitMismatch(
                 number,
-                $"The work of the group '{command.Name}' is divided into {number} partitions, not into {command.Body.Partitions}."
+                $"The group '{command.Name}' uses {number} partitions, but the request has {command.Body.Partitions}."
             ),
             _ => new LeaseLost(),
         };
 
-    /// <summary>See who is in a group</summary>
+    /// <summary>Get a group's members, or wait for a change</summary>
     /// <remarks>
-    /// Linearizable. With `waitMs` it is answered once there are as many `members` as asked for, and once something has changed since the generation `after`.
-    /// The generation never falls; of a group in which nobody has been for a while it may rise although nothing has changed.
-    /// When the time is over it is answered with what is so, but if there are too few members with a problem.
+    /// The read is linearizable. With `waitMs`, the request waits until the group has at least `members` members and has changed since the
+    /// generation `after`. On timeout it returns the current state, or fails with `too-few-members` if `members` was not reached. The
+    /// generation never decreases, but for a group that has been empty for a while it can increase without a change.
     /// </remarks>
-    private static async Task<Results<Answer<GroupReply>, TooFewMembers>> GetAsync(
+    private static async Task<Results<OkJson<GroupReply>, TooFewMembers>> GetAsync(
         NameInPath path,
         GroupQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        GroupRecipe groups,
+        CancellationToken cancellationToken
     )
     {
-        GroupState group = await coordination.Groups.GetAsync(path.Name, query.Condition, cancellation);
+        GroupState group = await groups.GetAsync(path.Name, query.Condition, cancellationToken);
         return group.Members.Count < query.Condition.Members
             ? new TooFewMembers(group, query.Condition.Members.Value)
-            : JsonAnswer.Ok(group.ToReply());
+            : JsonResults.Ok(group.ToReply());
     }
 
     /// <summary>List groups that have members</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix`, each with its first 100 members. `next` is what to give as `after` for the next page,
-    /// null on the last one.
+    /// Returns up to `limit` groups whose names start with `prefix`, sorted by name, each with its first 100 members. To get the next page,
+    /// pass `next` as `after`.
     /// </remarks>
-    private static async Task<Answer<GroupListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    private static async Task<OkJson<GroupListReply>> ListAsync(PageQuery query, GroupRecipe groups, CancellationToken cancellationToken)
     {
         Page<GroupState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Groups.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => groups.ListAsync(prefix, after, limit, cancellationToken),
             group => group.Name
         );
-        return JsonAnswer.Ok(new GroupListReply([.. page.Items.Select(group => group.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(new GroupListReply([.. page.Items.Select(group => group.ToReply())], page.Next, page.Prefixes));
     }
 
-    /// <summary>Follow a group</summary>
+    /// <summary>Watch a group</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `joined`, `updated`, `left`, `expired`. A member that restarts is `updated`. The first event is `resync` with the
-    /// state of the group, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the
-    /// instance still knows it. The stream does not end.
+    /// Streams the server-sent events `joined`, `updated`, `left` and `expired` until you disconnect. A member that rejoins after a restart
+    /// is reported as `updated`. A `resync` event with the group's full state is sent first, and again whenever events may have been
+    /// missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        GroupRecipe groups,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<GroupEvent> events = await coordination.Groups.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<GroupEvent> events = await groups.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 
-    private static Results<Answer<MemberLeaseReply>, LeaseLost> Answer(MemberLease? lease) =>
-        lease is null ? new LeaseLost() : JsonAnswer.Ok(lease.ToReply());
+    private static Results<OkJson<MemberLeaseReply>, LeaseLost> OkOrLeaseLost(MemberLease? lease) =>
+        lease is null ? new LeaseLost() : JsonResults.Ok(lease.ToReply());
 }

@@ -2,12 +2,12 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Groups;
 
-/// <summary>The document's examples about groups.</summary>
+/// <summary>OpenAPI examples for the group endpoints.</summary>
 internal static class GroupExamples
 {
     private const string Lease = $$"""
         { "name": "workers", "member": "worker-3", "generation": 8589934677, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338,
-          "ttlMs": 30000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
+          "ttlMs": 600000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
     private const string State = """
@@ -19,11 +19,12 @@ internal static class GroupExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["joinGroup"] = """{ "member": "worker-3", "data": { "address": "10.0.0.3:7000" }, "weight": 1, "ttlMs": 30000 }""",
-            ["renewMember"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000, "data": { "address": "10.0.0.3:7001" } }""",
-            ["leaveGroup"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
+            ["joinGroup"] = """{ "member": "worker-3", "data": { "address": "10.0.0.3:7000" }, "weight": 1, "ttlMs": 600000 }""",
+            ["renewMember"] =
+                $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000, "data": { "address": "10.0.0.3:7001" } }""",
+            ["leaveGroup"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
             ["getAssignment"] = $$"""
-                { "leaseId": "{{Examples.Lease}}", "partitions": 64, "released": [{ "partition": 7, "fencingToken": 4294967301 }], "after": 8589934683, "waitMs": 0 }
+                { "leaseId": "{{Examples.LeasePlaceholder}}", "partitions": 64, "released": [{ "partition": 7, "fencingToken": 4294967301 }], "after": 8589934683, "waitMs": 0 }
                 """,
         },
         Replies = new Dictionary<string, string>

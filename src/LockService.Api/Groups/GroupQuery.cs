@@ -1,13 +1,12 @@
 using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Recipes.Groups;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Groups;
 
-/// <summary>What to wait for in a group, and for how long.</summary>
+/// <summary>The query parameters for waiting until a group changes or has enough members.</summary>
 internal readonly record struct GroupQuery(GroupCondition Condition) : IEndpointParameterMetadataProvider
 {
     private const string MembersParameter = "members";
@@ -17,7 +16,7 @@ internal readonly record struct GroupQuery(GroupCondition Condition) : IEndpoint
     {
         var errors = new RequestErrors();
         var condition = new GroupCondition(
-            (int?)QueryNumbers.Read(context, MembersParameter, 1, Recipes.Groups.MaxMembers, errors),
+            (int?)QueryNumbers.Read(context, MembersParameter, 1, Recipes.Groups.GroupRecipe.MaxMembers, errors),
             QueryNumbers.Read(context, AfterParameter, 0, long.MaxValue, errors),
             QueryNumbers.ReadWait(context, errors)
         );
@@ -26,11 +25,16 @@ internal readonly record struct GroupQuery(GroupCondition Condition) : IEndpoint
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(new AnswersAtLength());
+        builder.Metadata.Add(new LargeResponseMetadata());
         builder.Metadata.Add(
-            QueryNumbers.Describe(MembersParameter, "Answer once there are so many members.", 1, Recipes.Groups.MaxMembers)
+            QueryNumbers.Describe(
+                MembersParameter,
+                "Wait until the group has at least this many members.",
+                1,
+                Recipes.Groups.GroupRecipe.MaxMembers
+            )
         );
-        builder.Metadata.Add(QueryNumbers.Describe(AfterParameter, "Answer once something has changed since this generation.", 0));
-        builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for that, in milliseconds."));
+        builder.Metadata.Add(QueryNumbers.Describe(AfterParameter, "Wait until the group has changed since this generation.", 0));
+        builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for `members` and `after`, in milliseconds."));
     }
 }

@@ -1,13 +1,15 @@
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Contracts.Groups;
 using LockService.Recipes;
+using LockService.Recipes.Groups;
 
 namespace LockService.Api.Groups;
 
-/// <summary>Groups, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps between the recipes' group types and the API's request and response types.</summary>
 internal static class GroupTranslation
 {
-    /// <summary>Data that is left out is null.</summary>
+    /// <summary>Converts an omitted value to JSON null.</summary>
     internal static ReadOnlyMemory<byte> ToRecipe(this JsonText data) => data.IsMissing ? "null"u8.ToArray() : data.Utf8;
 
     internal static AssignmentOptions ToRecipe(this AssignmentRequest request, KeyedRequest? key) =>
@@ -58,7 +60,9 @@ internal static class GroupTranslation
         );
 
     internal static EventStream ToStream(this Subscription<GroupEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static AssignedPartition[] ToReply(IReadOnlyList<PartitionHold> holds) =>
         [.. holds.Select(one => new AssignedPartition(one.Partition, one.FencingToken))];

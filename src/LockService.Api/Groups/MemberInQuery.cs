@@ -1,13 +1,14 @@
 using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Groups;
 
-/// <summary>Which member of a group is meant. It is no resource of its own: who may overrule others in the group may remove it.</summary>
+/// <summary>
+/// The name of the group member to remove. Members have no permissions of their own: the admin permission on the group covers them all.
+/// </summary>
 internal readonly record struct MemberInQuery(string Name) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "member";
@@ -16,30 +17,21 @@ internal readonly record struct MemberInQuery(string Name) : IEndpointParameterM
     {
         var errors = new RequestErrors();
         string? name = PageQuery.ReadOne(context.Request.Query, Parameter, errors);
-        if (!ResourceNames.IsValid(name))
+        if (name is null)
         {
-            errors.Add(Parameter, name is null ? "is required." : ResourceNames.Rule);
+            errors.Add(Parameter, "is required.");
         }
 
+        errors.Validate(Parameter, name, StringFormats.Name);
         return errors.None ? new(new MemberInQuery(name!)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
         builder.Metadata.Add(
-            new ParameterMetadata(
-                ParameterLocation.Query,
-                Parameter,
-                "The member. Required.",
-                new()
-                {
-                    Type = JsonSchemaType.String,
-                    MinLength = 1,
-                    MaxLength = ResourceNames.MaxLength,
-                    Pattern = ResourceNames.Pattern,
-                }
-            )
+            new ParameterMetadata(ParameterLocation.Query, Parameter, "The member to remove.", StringFormats.Name.ToSchema())
             {
                 Example = "worker-3",
+                IsRequired = true,
             }
         );
 }

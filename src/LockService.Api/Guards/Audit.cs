@@ -1,30 +1,33 @@
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Tells the log who did what: each change, and requests that were refused because of who asked or how much they have. Lease ids, keys and bodies are never in it.
+/// Middleware that writes the audit log: every change, and every request rejected by authentication, authorization or a quota. Lease ids,
+/// API keys and bodies are never logged.
 /// </summary>
 internal sealed partial class Audit(
     RequestDelegate next,
-    ApiOptions service,
-    GuardOptions options,
+    IOptions<ServerOptions> server,
+    IOptions<GuardOptions> guards,
     ILoggerFactory logs,
     AuditTrail trail,
     AuditMemory memory,
     TimeProvider clock
 )
 {
-    /// <summary>The category of these lines, by which a level turns them off and a collector finds them.</summary>
+    /// <summary>The log category, with which operators filter or disable the audit log.</summary>
     internal const string Category = "LockService.Audit";
 
     private readonly ILogger _log = logs.CreateLogger(Category);
+    private readonly GuardOptions _options = guards.Value;
+    private readonly bool _hasJsonLogs = server.Value.HasJsonLogs;
 
     public Task InvokeAsync(HttpContext context) =>
-        _log.IsEnabled(LogLevel.Information) || options.AuditFile is not null ? ServeAsync(context) : next(context);
+        _log.IsEnabled(LogLevel.Information) || _options.AuditFile is not null ? ServeAsync(context) : next(context);
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -32,75 +35,77 @@ internal sealed partial class Audit(
         RouteAccess? access = context.GetEndpoint()?.Metadata.GetMetadata<RouteAccess>();
         ProblemKind? problem = context.Response.StatusCode < 400 ? null : context.Features.Get<ProblemKind>();
         if (
-            SortOf(context, access, problem) is not { } sort
-            || (sort == AuditSort.Refusal && !trail.TryTellRefusal(CallerAddress.NameOf(context)))
+            CategoryOf(context, access, problem) is not { } category
+            || (category == AuditCategory.Rejection && !trail.TryCountRejection(CallerAddress.NameOf(context)))
         )
         {
             return;
         }
 
-        if (context.Features.Get<RequestErrors>() is not { } read)
+        if (context.Features.Get<RequestedResources>() is not { } resources)
         {
-            Tell(context, problem, sort, new AuditedNames(access?.Kind, AuditedNames.InPath(context.Request.RouteValues)));
+            Write(context, problem, category, new AuditedNames(access?.Kind, AuditedNames.InPath(context.Request.RouteValues)));
             return;
         }
 
-        // Of a refusal the first line tells enough: nothing was done to the others.
-        foreach (AuditedNames names in AuditedNames.In(read, access?.Kind).Take(sort == AuditSort.Refusal ? 1 : int.MaxValue))
+        // A rejected request changed nothing, so one line is enough even if it named many resources.
+        foreach (
+            AuditedNames names in AuditedNames.In(resources, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
+        )
         {
-            Tell(context, problem, sort, names);
+            Write(context, problem, category, names);
         }
     }
 
-    private void Tell(HttpContext context, ProblemKind? problem, AuditSort sort, AuditedNames names)
+    private void Write(HttpContext context, ProblemKind? problem, AuditCategory category, AuditedNames names)
     {
         ReadOnlySpan<byte> line = AuditLine.Of(context, problem, names, clock.GetUtcNow());
-        memory.Add(sort, line);
-        if (service.HasJsonLogs || options.AuditFile is not null)
+        memory.Add(category, line);
+        if (_hasJsonLogs || _options.AuditFile is not null)
         {
-            trail.Add(sort, line);
+            trail.Add(category, line);
             return;
         }
 
         string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        Log.Asked(
+        Log.Request(
             _log,
             $"{context.Request.Method} {route}",
-            names.Text ?? "",
+            string.Join(", ", names.Names),
             context.Response.StatusCode,
             context.Principal ?? CallerAddress.Of(context)
         );
     }
 
-    /// <summary>Null if it is not told.</summary>
-    private AuditSort? SortOf(HttpContext context, RouteAccess? access, ProblemKind? problem)
+    /// <summary>Classifies a finished request, or returns null if it is not audited.</summary>
+    private AuditCategory? CategoryOf(HttpContext context, RouteAccess? access, ProblemKind? problem)
     {
         int status = context.Response.StatusCode;
         if (status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden || problem == ProblemKind.QuotaExceeded)
         {
-            return AuditSort.Refusal;
+            return AuditCategory.Rejection;
         }
 
         string method = context.Request.Method;
         if (access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
         {
-            return options.AuditReads && ApiPaths.Have(context.Request.Path) ? AuditSort.Read : null;
+            return _options.AuditReads && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
         }
 
-        // Whoever disconnected, or got no clear answer, may have changed something. All other refusals changed nothing.
+        // After a disconnect, a 500 or a 504, the change may have been applied. All other errors changed nothing.
         return
             status
                 is < 400
                     or StatusCodes.Status499ClientClosedRequest
                     or StatusCodes.Status500InternalServerError
                     or StatusCodes.Status504GatewayTimeout
-            ? AuditSort.Change
+            ? AuditCategory.Change
             : null;
     }
 
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "{Request} {Name} {Status} by {Caller}")]
-        internal static partial void Asked(ILogger log, string request, string name, int status, string caller);
+        internal static partial void Request(ILogger log, string request, string name, int status, string caller);
     }
 }

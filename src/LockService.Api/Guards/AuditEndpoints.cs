@@ -1,10 +1,10 @@
 using LockService.Api.Access;
 using LockService.Api.OpenApi;
-using LockService.Contracts;
+using LockService.Contracts.Audit;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Who did what, as far as the instance remembers it.</summary>
+/// <summary>The endpoint that queries this instance's recent audit records.</summary>
 internal static class AuditEndpoints
 {
     private static readonly Examples s_examples = new("")
@@ -13,7 +13,7 @@ internal static class AuditEndpoints
         {
             ["getAudit"] = """
                 { "items": [{ "at": "2026-01-31T09:15:00.000Z", "principal": "alice", "address": "10.0.0.9", "method": "DELETE", "route": "/v1/locks/{name}",
-                  "kind": "locks", "resource": "report", "status": 204, "reason": "stuck since the morning" }] }
+                  "kind": "locks", "resources": ["report"], "status": 204, "reason": "stuck since the morning" }] }
                 """,
         },
     };
@@ -24,15 +24,16 @@ internal static class AuditEndpoints
             .WithTags("Service")
             .WithMetadata(s_examples)
             .WithPermission(null, Verb.Admin)
-            .MapRead("", Get)
+            .MapMethods("", Methods.GetAndHead, Get)
             .WithName("getAudit");
 
-    /// <summary>See who did what</summary>
+    /// <summary>Query the audit log</summary>
     /// <remarks>
-    /// The newest changes, and requests that were refused because of who asked or how much they have. It is what this one instance remembers since its start, up to
-    /// `LockService:AuditMemoryMegabytes`; the logs of all instances have everything, under the category `LockService.Audit`. A request about several kinds of
-    /// resources, or very many names, has several items. Needs `admin` on the resource, or on `service` for all; names on which you have none are left out.
+    /// Returns recent changes, and requests that were rejected by authentication, authorization or a quota. It covers only what this
+    /// instance holds in memory since it started, up to `LockService:AuditMemoryMegabytes`; the full audit log is in the logs of all
+    /// instances, in the category `LockService.Audit`. A request with several kinds of resources or many names has several items. Requires
+    /// the `admin` permission on the resource, or on `service` if `kind` is omitted. Names that you may not administer are omitted.
     /// </remarks>
-    private static Answer<AuditReply> Get(AuditQuery query, AuditMemory memory) =>
-        JsonAnswer.Ok(new AuditReply(AuditSearch.Find(memory.Read(), query)));
+    private static OkJson<AuditReply> Get(AuditQuery query, AuditMemory memory) =>
+        JsonResults.Ok(new AuditReply(AuditSearch.Find(memory.Read(), query)));
 }

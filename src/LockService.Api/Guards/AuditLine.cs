@@ -8,10 +8,12 @@ using LockService.Contracts;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Makes lines of the audit, in the form of the framework's. Each thread has one writer, and uses it again.</summary>
+/// <summary>
+/// Formats audit records like the lines of the framework's JSON console logger. Each thread reuses one writer and buffer.
+/// </summary>
 internal static class AuditLine
 {
-    /// <summary>What a path or a query has need not be short.</summary>
+    /// <summary>Client-supplied text is truncated to this length.</summary>
     private const int MaxText = 200;
 
     private static readonly JsonWriterOptions s_options = new()
@@ -29,7 +31,7 @@ internal static class AuditLine
     [ThreadStatic]
     private static Utf8JsonWriter? s_json;
 
-    /// <returns>The line, until the thread makes its next one.</returns>
+    /// <returns>The line, which is valid until this thread formats the next one.</returns>
     internal static ReadOnlySpan<byte> Of(HttpContext context, ProblemKind? problem, AuditedNames names, DateTimeOffset now)
     {
         ArrayBufferWriter<byte> bytes = s_bytes ??= new ArrayBufferWriter<byte>(1024);
@@ -48,6 +50,9 @@ internal static class AuditLine
         return bytes.WrittenSpan;
     }
 
+    /// <summary>Returns a name as it appears between the quotes in a line.</summary>
+    internal static ReadOnlySpan<byte> Encode(string name) => JsonEncodedText.Encode(name, s_options.Encoder).EncodedUtf8Bytes;
+
     private static void WriteRequest(Utf8JsonWriter json, HttpContext context, ProblemKind? problem, AuditedNames names)
     {
         HttpRequest request = context.Request;
@@ -61,6 +66,11 @@ internal static class AuditLine
         }
 
         json.WriteString("Address"u8, CallerAddress.Of(context));
+        if (context.Features.Get<RequestOwner>() is { } owner)
+        {
+            json.WriteString("Owner"u8, owner.Name);
+        }
+
         json.WriteString("RequestId"u8, context.TraceIdentifier);
         json.WriteString("Method"u8, request.Method);
         json.WriteString("Route"u8, route);
@@ -69,9 +79,15 @@ internal static class AuditLine
             json.WriteString("Kind"u8, names.Kind);
         }
 
-        if (names.Text is not null)
+        if (names.Names.Count > 0)
         {
-            json.WriteString("Resource"u8, names.Text);
+            json.WriteStartArray("Resources"u8);
+            foreach (string name in names.Names)
+            {
+                json.WriteStringValue(name);
+            }
+
+            json.WriteEndArray();
         }
 
         json.WriteNumber("Status"u8, context.Response.StatusCode);
@@ -80,17 +96,17 @@ internal static class AuditLine
             json.WriteString("Code"u8, problem.Code);
         }
 
-        // Configuration keeps it as a comment of the version.
+        // Configuration writes send their reason as the "comment" parameter.
         if (
             request.QueryString.HasValue
             && (string?)(request.Query["reason"] is { Count: > 0 } reason ? reason : request.Query["comment"]) is { } why
         )
         {
-            json.WriteString("Reason"u8, Beginning(why));
+            json.WriteString("Reason"u8, Truncate(why));
         }
 
         json.WriteEndObject();
     }
 
-    private static ReadOnlySpan<char> Beginning(string text) => text.AsSpan(0, Math.Min(MaxText, text.Length));
+    private static ReadOnlySpan<char> Truncate(string text) => text.AsSpan(0, Math.Min(MaxText, text.Length));
 }

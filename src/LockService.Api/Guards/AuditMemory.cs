@@ -1,33 +1,33 @@
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// The newest lines of the audit, as they were made for the log. To keep one costs a copy; what is in it matters only to those who ask
-/// (<see cref="AuditSearch"/>). Each sort of line has a part of its own, so that refusals, which anybody can cause, push out no changes.
+/// Keeps the most recent audit lines in ring buffers. Adding a line is only a copy; lines are parsed when <see cref="AuditSearch"/> needs
+/// them. Each category has its own buffer, so that a flood of rejected requests cannot evict the changes.
 /// </summary>
-internal sealed class AuditMemory(GuardOptions options)
+internal sealed class AuditMemory(int maxBytes)
 {
-    /// <summary>The part of all that is not changes, for each sort.</summary>
+    /// <summary>Rejections and reads each get one eighth of the memory, and changes get the rest.</summary>
     private const int PartOfOthers = 8;
 
-    private readonly LineRing _changes = new(options.AuditMemoryBytes - (options.AuditMemoryBytes / PartOfOthers * 2));
-    private readonly LineRing _refusals = new(options.AuditMemoryBytes / PartOfOthers);
-    private readonly LineRing _reads = new(options.AuditMemoryBytes / PartOfOthers);
+    private readonly LineRing _changes = new(maxBytes - (maxBytes / PartOfOthers * 2));
+    private readonly LineRing _rejections = new(maxBytes / PartOfOthers);
+    private readonly LineRing _reads = new(maxBytes / PartOfOthers);
 
-    /// <summary>Keeps a line, which ends with a line feed, in the place of the oldest ones of its sort.</summary>
-    internal void Add(AuditSort sort, ReadOnlySpan<byte> line) =>
+    /// <summary>Adds a newline-terminated line, overwriting the oldest lines of its category.</summary>
+    internal void Add(AuditCategory category, ReadOnlySpan<byte> line) =>
         (
-            sort switch
+            category switch
             {
-                AuditSort.Change => _changes,
-                AuditSort.Refusal => _refusals,
+                AuditCategory.Change => _changes,
+                AuditCategory.Rejection => _rejections,
                 _ => _reads,
             }
         ).Add(line);
 
-    /// <summary>Copies of all whole lines, a text for each sort, with the oldest line first.</summary>
-    internal IReadOnlyList<ReadOnlyMemory<byte>> Read() => [_changes.Read(), _refusals.Read(), _reads.Read()];
+    /// <summary>Returns a copy of each category's complete lines, oldest first.</summary>
+    internal IReadOnlyList<ReadOnlyMemory<byte>> Read() => [_changes.Read(), _rejections.Read(), _reads.Read()];
 
-    /// <summary>So many bytes of the newest lines.</summary>
+    /// <summary>A ring buffer of lines with a fixed size in bytes.</summary>
     private sealed class LineRing(int length)
     {
         private readonly Lock _gate = new();
@@ -57,7 +57,7 @@ internal sealed class AuditMemory(GuardOptions options)
                 }
 
                 byte[] all = [.. _ring.AsSpan(_end), .. _ring.AsSpan(0, _end)];
-                // Of the oldest line only the end may be left.
+                // Skip the oldest line, whose beginning may have been overwritten.
                 return all.AsMemory(all.AsSpan().IndexOf((byte)'\n') + 1);
             }
         }

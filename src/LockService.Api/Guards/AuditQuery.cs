@@ -4,18 +4,18 @@ using System.Text.Json.Nodes;
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Audit;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Which requests of the audit are asked for. Whoever asks must be allowed to overrule others there.</summary>
-/// <param name="Kind">The kind of resource, as in its route; null for all that the instance did.</param>
-/// <param name="Name">The resource; null for all of the kind.</param>
-/// <param name="Limit">1 to 1000 requests.</param>
-/// <param name="MayOverrule">Tells by kind and name whether the caller may overrule others there. They are shown no other names.</param>
-internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit, Func<string, string, bool> MayOverrule)
+/// <summary>The filters of an audit query. Binding it requires the admin permission on the queried resources.</summary>
+/// <param name="Kind">The kind of resource as it appears in routes, or null for all kinds.</param>
+/// <param name="Name">The resource's name, or null for all names.</param>
+/// <param name="Limit">The maximum number of records, from 1 to 1,000.</param>
+/// <param name="MayAdminister">Returns whether the client may administer a given kind and name. Other names are hidden.</param>
+internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit, Func<string, string, bool> MayAdminister)
     : IEndpointParameterMetadataProvider
 {
     private const string KindParameter = "kind";
@@ -23,13 +23,13 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
     private const string SinceParameter = "since";
     private const string UntilParameter = "until";
 
-    /// <summary>Who asked; null for everybody.</summary>
+    /// <summary>The principal to filter by, or null for all.</summary>
     internal string? Principal { get; private init; }
 
-    /// <summary>When it was answered at the earliest.</summary>
+    /// <summary>The earliest time to include.</summary>
     private DateTimeOffset Since { get; init; }
 
-    /// <summary>When it was answered at the latest; null for until now.</summary>
+    /// <summary>The latest time to include, or null for no limit.</summary>
     private DateTimeOffset? Until { get; init; }
 
     public static ValueTask<AuditQuery> BindAsync(HttpContext context)
@@ -53,11 +53,12 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
             errors.Add(KindParameter, $"must be one of {string.Join(", ", kinds)}.");
         }
 
-        if (asked.Name is not null)
+        if (asked.Since > asked.Until)
         {
-            errors.RequireName(NameInPath.Parameter, asked.Name, asked.Kind);
+            errors.Add(SinceParameter, $"must not be later than until ({query[UntilParameter]}), but is {query[SinceParameter]}.");
         }
 
+        errors.Validate(NameInPath.Parameter, asked.Name, StringFormats.Name);
         if (!errors.None)
         {
             throw new ProblemException(new InvalidRequest(errors));
@@ -74,21 +75,15 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
             Type = JsonSchemaType.String,
             Enum = [.. builder.ApplicationServices.GetRequiredService<ResourceKinds>().All.Select(one => (JsonNode)one)],
         };
-        var name = new OpenApiSchema
-        {
-            Type = JsonSchemaType.String,
-            MinLength = 1,
-            MaxLength = ResourceNames.MaxLength,
-            Pattern = ResourceNames.Pattern,
-        };
+        OpenApiSchema name = StringFormats.Name.ToSchema();
         builder.Metadata.Add(
-            new ParameterMetadata(ParameterLocation.Query, KindParameter, "The kind of resource, as in its route; all if left out.", kind)
+            new ParameterMetadata(ParameterLocation.Query, KindParameter, "Return only records for this kind of resource.", kind)
         );
         builder.Metadata.Add(
             new ParameterMetadata(
                 ParameterLocation.Query,
                 NameInPath.Parameter,
-                "The resource; needs `kind`. All of the kind if left out.",
+                "Return only records for the resource with this name. Requires `kind`.",
                 name
             )
         );
@@ -96,20 +91,22 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
             new ParameterMetadata(
                 ParameterLocation.Query,
                 PrincipalParameter,
-                "Who asked; everybody if left out.",
+                "Return only requests made by this principal.",
                 new() { Type = JsonSchemaType.String }
             )
         );
         builder.Metadata.Add(
-            new ParameterMetadata(ParameterLocation.Query, SinceParameter, "Only what was answered at this time or later.", NewTime())
+            new ParameterMetadata(ParameterLocation.Query, SinceParameter, "Return only records from this time or later.", NewTime())
         );
         builder.Metadata.Add(
-            new ParameterMetadata(ParameterLocation.Query, UntilParameter, "Only what was answered at this time or earlier.", NewTime())
+            new ParameterMetadata(ParameterLocation.Query, UntilParameter, "Return only records from this time or earlier.", NewTime())
         );
         builder.Metadata.Add(PageQuery.DescribeLimit());
     }
 
-    /// <summary>What the caller is shown of a request; null if it is not asked for, or is about nothing but what others may see.</summary>
+    /// <summary>
+    /// Returns the record with only the names that the client may see, or null if it does not match the filters or no name remains.
+    /// </summary>
     internal AuditItem? Show(AuditItem item)
     {
         if (
@@ -122,14 +119,14 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
             return null;
         }
 
-        if (item.Resource is null)
+        if (item.Resources is null)
         {
             return Name is null ? item : null;
         }
 
-        (string? name, Func<string, string, bool> mayOverrule) = (Name, MayOverrule);
-        string[] shown = [.. item.Resource.Split(' ').Where(one => mayOverrule(item.Kind!, one))];
-        return shown.Length > 0 && (name is null || shown.Contains(name)) ? item with { Resource = string.Join(' ', shown) } : null;
+        (string? name, Func<string, string, bool> mayAdminister) = (Name, MayAdminister);
+        string[] shown = [.. item.Resources.Where(one => mayAdminister(item.Kind!, one))];
+        return shown.Length > 0 && (name is null || shown.Contains(name)) ? item with { Resources = shown } : null;
     }
 
     private static DateTimeOffset? ReadTime(IQueryCollection query, string parameter, RequestErrors errors)
@@ -142,6 +139,7 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
         if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time))
         {
             errors.Add(parameter, "must be a time such as 2026-01-31T09:15:00Z.");
+            return null;
         }
 
         return time;

@@ -1,27 +1,26 @@
-using System.Text;
 using System.Text.Json;
-using LockService.Contracts;
+using LockService.Contracts.Audit;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Finds requests in lines of the audit (<see cref="AuditLine"/>).</summary>
+/// <summary>Searches the lines that <see cref="AuditLine"/> produced.</summary>
 internal static class AuditSearch
 {
-    /// <summary>The newest requests that the query asks for, newest first.</summary>
-    /// <param name="texts">Lines, in each text the oldest one first.</param>
-    /// <param name="query">What is asked for, and what may be shown.</param>
+    /// <summary>Returns the most recent matching records, newest first.</summary>
+    /// <param name="texts">Buffers of lines, each ordered oldest first.</param>
+    /// <param name="query">The filters and the client's permissions.</param>
     internal static IReadOnlyList<AuditItem> Find(IReadOnlyList<ReadOnlyMemory<byte>> texts, AuditQuery query) =>
         [.. texts.SelectMany(lines => Find(lines, query).Take(query.Limit)).OrderByDescending(item => item.At).Take(query.Limit)];
 
     private static IEnumerable<AuditItem> Find(ReadOnlyMemory<byte> lines, AuditQuery query)
     {
-        byte[] name = Encoding.UTF8.GetBytes(query.Name ?? "");
+        byte[] name = AuditLine.Encode(query.Name ?? "").ToArray();
         while (!lines.IsEmpty)
         {
             int start = lines.Span[..^1].LastIndexOf((byte)'\n') + 1;
             ReadOnlyMemory<byte> line = lines[start..];
             lines = lines[..start];
-            // Most lines are of others, and need not be read for that.
+            // A byte search for the name avoids parsing most lines.
             if (line.Span.IndexOf(name) >= 0 && query.Show(Read(line)) is { } item)
             {
                 yield return item;
@@ -40,11 +39,14 @@ internal static class AuditSearch
             TextOf("Method")!,
             TextOf("Route")!,
             TextOf("Kind"),
-            TextOf("Resource"),
+            state.TryGetProperty("Resources", out JsonElement names) ? [.. names.EnumerateArray().Select(name => name.GetString()!)] : null,
             state.GetProperty("Status").GetInt32(),
             TextOf("Code"),
             TextOf("Reason")
-        );
+        )
+        {
+            Owner = TextOf("Owner"),
+        };
 
         string? TextOf(string member) => state.TryGetProperty(member, out JsonElement value) ? value.GetString() : null;
     }

@@ -5,34 +5,36 @@ using System.Text;
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Writes the lines of the audit, in the form of the other logs, many at once: one by one, as other logs are written, they would take a fifth
-/// of the service's work. No request waits for them. If nobody takes them off the output fast enough, lines are dropped and counted, changes last.
+/// Writes audit lines in batches, in the background. Writing each line through the logging framework would cost a fifth of the service's
+/// CPU time. Requests never wait for the output. If the output is too slow, lines are dropped and counted; changes are dropped last.
 /// </summary>
-/// <param name="output">Where the logs go.</param>
-/// <param name="gate">Whoever writes there holds this, so that lines stay whole.</param>
+/// <param name="write">Writes to the console or the audit file. Throws if it fails.</param>
+/// <param name="gate">The lock that all writers of that output hold, so that lines do not interleave.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock) : IAsyncDisposable
+internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, TimeProvider clock) : IAsyncDisposable
 {
-    /// <summary>What may wait to be written of changes: some 20,000 lines.</summary>
+    /// <summary>The maximum size of buffered changes, about 20,000 lines.</summary>
     internal const int MaxChangeBytes = 8 * 1024 * 1024;
 
-    /// <summary>Nothing else is taken while so much waits, changes included.</summary>
+    /// <summary>Rejections and reads are dropped while the buffer, including its changes, exceeds this size.</summary>
     internal const int MaxOtherBytes = 1024 * 1024;
 
-    /// <summary>Refusals that are told in a second. Anybody can cause them, and must fill no disk with them.</summary>
-    internal const int MaxRefusals = 100;
+    /// <summary>
+    /// The maximum number of rejections logged per second. Unauthenticated clients can cause them and must not be able to fill the disk.
+    /// </summary>
+    internal const int MaxRejections = 100;
 
-    /// <summary>The same for one caller, who must not hide what others are refused.</summary>
-    internal const int MaxRefusalsOfOne = 20;
+    /// <summary>The maximum per client and second, so that one client cannot crowd out the rejections of others.</summary>
+    internal const int MaxRejectionsPerClient = 20;
 
-    /// <summary>How long lines collect. That much of the audit is lost if the process is killed.</summary>
+    /// <summary>The batching interval. If the process is killed, the lines of the last interval are lost.</summary>
     private static readonly TimeSpan s_collecting = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>After a write that failed, such as to a full disk.</summary>
+    /// <summary>The delay before retrying a failed write, for example to a full disk.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the end of the service waits for somebody to take what is left.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    /// <summary>How long shutdown waits for the remaining lines to be written.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     private static readonly byte[] s_lineFeed = "\n"u8.ToArray();
 
@@ -41,51 +43,51 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
     private ArrayBufferWriter<byte> _written = new();
     private Task? _writing;
 
-    /// <summary>Bytes of changes among those that wait.</summary>
+    /// <summary>The number of buffered bytes that belong to changes.</summary>
     private int _changeBytes;
     private (long Changes, long Others) _dropped;
 
-    /// <summary>Refusals that were told since a second began, by caller.</summary>
-    private readonly Dictionary<string, int> _refused = [];
+    /// <summary>The number of rejections logged for each client in the current second.</summary>
+    private readonly Dictionary<string, int> _rejectionsByClient = [];
     private long _second;
-    private int _refusals;
+    private int _rejections;
 
-    /// <summary>Counts a refusal.</summary>
-    /// <param name="caller">Who was refused: a name or an address.</param>
-    /// <returns>Whether it is to be told, too.</returns>
-    internal bool TryTellRefusal(string caller)
+    /// <summary>Applies the rate limit on logged rejections.</summary>
+    /// <param name="caller">The rejected client's principal or address.</param>
+    /// <returns>Whether the rejection should be logged. If not, it is counted as dropped.</returns>
+    internal bool TryCountRejection(string caller)
     {
         lock (_lines)
         {
             long now = clock.GetTimestamp();
             if (clock.GetElapsedTime(_second, now) >= TimeSpan.FromSeconds(1))
             {
-                (_second, _refusals) = (now, 0);
-                _refused.Clear();
+                (_second, _rejections) = (now, 0);
+                _rejectionsByClient.Clear();
             }
 
-            int earlier = _refused.GetValueOrDefault(caller);
-            if (_refusals == MaxRefusals || earlier == MaxRefusalsOfOne)
+            int earlier = _rejectionsByClient.GetValueOrDefault(caller);
+            if (_rejections == MaxRejections || earlier == MaxRejectionsPerClient)
             {
-                Drop(AuditSort.Refusal);
+                Drop(AuditCategory.Rejection);
                 return false;
             }
 
-            _refusals++;
-            _refused[caller] = earlier + 1;
+            _rejections++;
+            _rejectionsByClient[caller] = earlier + 1;
             return true;
         }
     }
 
-    /// <summary>Adds a line, which ends with a line feed.</summary>
-    internal void Add(AuditSort sort, ReadOnlySpan<byte> line)
+    /// <summary>Buffers a newline-terminated line for writing.</summary>
+    internal void Add(AuditCategory category, ReadOnlySpan<byte> line)
     {
         lock (_lines)
         {
-            bool isChange = sort == AuditSort.Change;
+            bool isChange = category == AuditCategory.Change;
             if (isChange ? _changeBytes + line.Length > MaxChangeBytes : _waiting.WrittenCount + line.Length > MaxOtherBytes)
             {
-                Drop(sort);
+                Drop(category);
                 return;
             }
 
@@ -103,16 +105,16 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
             writing = _writing;
         }
 
-        await (writing ?? Task.CompletedTask).WaitAsync(s_patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (writing ?? Task.CompletedTask).WaitAsync(s_timeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Drop(AuditSort sort)
+    private void Drop(AuditCategory category)
     {
-        _dropped = sort == AuditSort.Change ? (_dropped.Changes + 1, _dropped.Others) : (_dropped.Changes, _dropped.Others + 1);
+        _dropped = category == AuditCategory.Change ? (_dropped.Changes + 1, _dropped.Others) : (_dropped.Changes, _dropped.Others + 1);
         _writing ??= WriteAsync();
     }
 
-    /// <summary>Writes until nothing waits.</summary>
+    /// <summary>Writes batches until the buffer is empty.</summary>
     private async Task WriteAsync()
     {
         do
@@ -125,7 +127,7 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
             }
 
             _written.ResetWrittenCount();
-        } while (GoesOn());
+        } while (HasMoreToWrite());
     }
 
     private void TakeWaiting()
@@ -143,34 +145,37 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
                 Encoding.UTF8.GetBytes(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{dropped.Changes}} changes and {{dropped.Others}} other requests are missing here: what collects the logs is too slow, or very many requests were refused"}{{'\n'}}"""
+                        $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{dropped.Changes}} changes and {{dropped.Others}} other requests were dropped from the audit log, because the log output is too slow or too many requests were rejected"}{{'\n'}}"""
                     )
                 )
             );
         }
     }
 
-    /// <returns>False if it failed. Nobody knows then how much was written: all of it is to be written again, behind what ends a line that was cut.</returns>
+    /// <returns>
+    /// False if the write failed. It may have been partial, so the caller retries the whole batch after a newline that ends any truncated
+    /// line.
+    /// </returns>
     private bool TryWrite(ReadOnlyMemory<byte> before)
     {
         try
         {
             lock (gate)
             {
-                output.Write(before.Span);
-                output.Write(_written.WrittenSpan);
+                write(before.Span);
+                write(_written.WrittenSpan);
             }
 
             return true;
         }
         catch (Exception)
         {
-            // Whatever it is: who did what must be told once the output takes it again.
+            // Audit lines must survive any kind of output failure, so the caller always retries.
             return false;
         }
     }
 
-    private bool GoesOn()
+    private bool HasMoreToWrite()
     {
         lock (_lines)
         {

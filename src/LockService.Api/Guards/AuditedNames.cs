@@ -1,35 +1,35 @@
-using System.Text;
+using LockService.Api.Access;
 using LockService.Api.Problems;
-using LockService.Contracts;
 using LockService.Recipes;
 
 namespace LockService.Api.Guards;
 
-/// <summary>What a line of the audit is about.</summary>
+/// <summary>The resources listed in one audit line.</summary>
 /// <param name="Kind">The kind of resource, as in permissions; null if the request names none.</param>
-/// <param name="Text">The names, with spaces between them; null if there is none.</param>
-internal readonly record struct AuditedNames(string? Kind, string? Text)
+/// <param name="Names">The names; empty if there are none.</param>
+internal readonly record struct AuditedNames(string? Kind, IReadOnlyList<string> Names)
 {
-    /// <summary>What collects the logs of containers cuts lines at 16 KiB.</summary>
+    /// <summary>The maximum size of the names in one line, in bytes. Container log collectors split lines at 16 KiB.</summary>
     private const int MaxLength = 8_000;
 
-    /// <summary>What is in the place of a name in a path need not be one, or short.</summary>
+    /// <summary>The name in the path may not have been validated, so it is truncated to this length.</summary>
     private const int MaxInPath = 200;
 
-    /// <summary>What the path names.</summary>
-    internal static string? InPath(RouteValueDictionary path) =>
-        path[LoggedPath.Name] is string { Length: > MaxInPath } text ? text[..MaxInPath] : path[LoggedPath.Name] as string;
+    /// <summary>Returns the resource name in the path, if there is one.</summary>
+    internal static IReadOnlyList<string> InPath(RouteValueDictionary path) =>
+        path[LoggedPath.Name] is string name ? [name[..Math.Min(name.Length, MaxInPath)]] : [];
 
     /// <summary>
-    /// All that a request names besides its path, itself or by leases on it: a part for each kind, and further ones if there is more than a line can have.
+    /// Returns the resources that a request refers to outside its path, by name or by lease id. There is one entry per kind, split further
+    /// if its names do not fit in one line.
     /// </summary>
-    /// <param name="read">What has seen the names.</param>
-    /// <param name="kind">The kind of those that do not tell their own.</param>
-    internal static IEnumerable<AuditedNames> In(RequestErrors read, string? kind)
+    /// <param name="resources">The names and lease ids.</param>
+    /// <param name="kind">The kind for names that do not specify their own.</param>
+    internal static IEnumerable<AuditedNames> In(RequestedResources resources, string? kind)
     {
-        IEnumerable<(string? Kind, string Name)> named = read.Names.Select(one => (one.Kind ?? kind, one.Name));
-        IEnumerable<(string? Kind, string Name)> leased = read
-            .Leases.Select(LeasedResource.Of)
+        IEnumerable<(string? Kind, string Name)> named = resources.Names.Select(one => (one.Kind ?? kind, one.Name));
+        IEnumerable<(string? Kind, string Name)> leased = resources
+            .LeaseIds.Select(LeasedResource.Of)
             .OfType<LeasedResource>()
             .Select(one => ((string?)one.Kind, one.Name));
         return named
@@ -37,23 +37,26 @@ internal readonly record struct AuditedNames(string? Kind, string? Text)
             .Distinct()
             .GroupBy(one => one.Kind, one => one.Name)
             .SelectMany(Split)
-            .DefaultIfEmpty(new AuditedNames(kind, null));
+            .DefaultIfEmpty(new AuditedNames(kind, []));
     }
 
     private static IEnumerable<AuditedNames> Split(IGrouping<string?, string> names)
     {
-        var text = new StringBuilder();
+        var part = new List<string>();
+        int bytes = 0;
         foreach (string name in names)
         {
-            if (text.Length > 0 && text.Length + name.Length >= MaxLength)
+            int length = AuditLine.Encode(name).Length + "\"\",".Length;
+            if (bytes + length > MaxLength)
             {
-                yield return new AuditedNames(names.Key, text.ToString());
-                text.Clear();
+                yield return new AuditedNames(names.Key, part);
+                (part, bytes) = ([], 0);
             }
 
-            text.Append(text.Length > 0 ? " " : "").Append(name);
+            part.Add(name);
+            bytes += length;
         }
 
-        yield return new AuditedNames(names.Key, text.ToString());
+        yield return new AuditedNames(names.Key, part);
     }
 }

@@ -1,19 +1,25 @@
+using LockService.Api.Access;
 using LockService.Api.Requests;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Keeps web pages from using the service through the browser of somebody who can reach it. Browsers say for whom they ask; other programs need
-/// not, and are not concerned.
+/// Middleware that prevents cross-site request forgery, DNS rebinding and clickjacking. The origin check relies on headers that browsers
+/// add to every request, so it does not affect other clients.
 /// </summary>
-internal sealed class BrowserGuard(RequestDelegate next, ApiOptions options)
+internal sealed class BrowserGuard(RequestDelegate next, IOptions<GuardOptions> guards, IOptions<AccessOptions> access)
 {
-    /// <summary>Where callers must say who they are, a name of its own does not help a web page.</summary>
+    /// <summary>
+    /// With authentication on, DNS rebinding gains a page nothing because it has no credentials, so any host is allowed by default.
+    /// </summary>
     private readonly HostNames _hosts = new(
-        options.Access.IsOn && options.Guards.AllowedHosts.Count == 0 ? [HostNames.Any] : options.Guards.AllowedHosts,
-        options.Access.IsOn || options.Access.Anonymous
+        access.Value.IsOn && guards.Value.Hosts.Length == 0 ? [HostNames.Any] : guards.Value.Hosts,
+        access.Value.IsOn || access.Value.Anonymous
     );
+
+    private readonly string[] _origins = guards.Value.Origins;
 
     public Task InvokeAsync(HttpContext context)
     {
@@ -23,20 +29,20 @@ internal sealed class BrowserGuard(RequestDelegate next, ApiOptions options)
             return new ForbiddenHost(request.Host.Host).ExecuteAsync(context);
         }
 
-        bool isApi = ApiPaths.Have(request.Path);
+        bool isApi = ApiPaths.Matches(request.Path);
         if (!isApi)
         {
-            // A page that shows one of ours in a frame could have a visitor click there.
+            // Prevents clickjacking of the console and Swagger UI.
             context.Response.Headers.ContentSecurityPolicy = "frame-ancestors 'none'";
             context.Response.Headers.XFrameOptions = "DENY";
         }
 
-        // What is read elsewhere is the same for everybody, and a link to it may be followed.
+        // Reads outside the API return no client data, so links from other sites to them are allowed.
         bool isHarmless = !isApi && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method));
         return isHarmless || !IsForeign(request) ? next(context) : new ForbiddenOrigin(request.Headers.Origin).ExecuteAsync(context);
     }
 
-    /// <summary>Whether a page of another origin asks.</summary>
+    /// <summary>Whether a browser sent the request on behalf of a page whose origin is not allowed.</summary>
     private bool IsForeign(HttpRequest request)
     {
         StringValues origin = request.Headers.Origin;
@@ -46,12 +52,13 @@ internal sealed class BrowserGuard(RequestDelegate next, ApiOptions options)
             return false;
         }
 
-        if (origin.Count == 1 && options.Guards.AllowedOrigins.Contains(origin[0], StringComparer.OrdinalIgnoreCase))
+        if (origin.Count == 1 && _origins.Contains(origin[0], StringComparer.OrdinalIgnoreCase))
         {
             return false;
         }
 
-        // A browser that sends both knows better than a comparison: a proxy may have changed scheme and host. "none" is the address bar.
+        // Prefer Sec-Fetch-Site to comparing origins, because a proxy may have rewritten the scheme and host. "none" means direct
+        // navigation.
         return site.Count > 0
             ? site.ToString() is not ("same-origin" or "none")
             : !string.Equals(origin, $"{request.Scheme}://{request.Host}", StringComparison.OrdinalIgnoreCase);

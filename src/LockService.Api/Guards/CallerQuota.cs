@@ -3,35 +3,41 @@ using LockService.Api.Problems;
 
 namespace LockService.Api.Guards;
 
-/// <summary>How much of something each caller may have.</summary>
+/// <summary>A per-client limit on concurrency or request rate.</summary>
 internal sealed class CallerQuota
 {
     private readonly string _what;
+    private readonly string _setting;
 
-    /// <summary>By the limit, too: a limiter cannot be given another one. Those that nobody uses go by themselves.</summary>
+    /// <summary>
+    /// Partitioned by the limit as well as the client, because a limiter's limit cannot be changed. Idle limiters are removed
+    /// automatically.
+    /// </summary>
     private readonly PartitionedRateLimiter<(string Caller, int Limit)> _callers;
 
-    private CallerQuota(string what, Func<(string Caller, int Limit), RateLimitPartition<(string, int)>> partition) =>
-        (_what, _callers) = (what, PartitionedRateLimiter.Create(partition));
+    private CallerQuota(string what, string setting, Func<(string Caller, int Limit), RateLimitPartition<(string, int)>> partition) =>
+        (_what, _setting, _callers) = (what, setting, PartitionedRateLimiter.Create(partition));
 
-    /// <summary>At one moment.</summary>
+    /// <summary>Creates a concurrency limit.</summary>
     internal static CallerQuota AtOnce(string what) =>
-        new(what, caller =>
+        new(what, "LockService:PrincipalSharePercent", caller =>
             RateLimitPartition.GetConcurrencyLimiter(caller, one => new ConcurrencyLimiterOptions { PermitLimit = one.Limit })
         );
 
-    /// <summary>In a second, and as many at one moment.</summary>
+    /// <summary>Creates a token bucket whose capacity equals its refill per second.</summary>
     internal static CallerQuota PerSecond(string what) =>
-        new(what, caller => RateLimitPartition.GetTokenBucketLimiter(caller, one => new TokenBucketRateLimiterOptions
+        new(what, "LockService:RequestsPerSecond", caller =>
+            RateLimitPartition.GetTokenBucketLimiter(caller, one => new TokenBucketRateLimiterOptions
             {
                 TokenLimit = one.Limit,
                 TokensPerPeriod = one.Limit,
                 ReplenishmentPeriod = TimeSpan.FromSeconds(1),
-            }));
+            })
+        );
 
-    /// <summary>Takes one. What was taken under another limit does not count.</summary>
-    /// <returns>Gives it back when it is disposed.</returns>
-    /// <exception cref="ProblemException">The caller has as many as they may have.</exception>
+    /// <summary>Takes one permit. After the limit has changed, permits taken under the old limit do not count.</summary>
+    /// <returns>A lease that returns the permit when it is disposed.</returns>
+    /// <exception cref="ProblemException">The client has reached its limit.</exception>
     internal RateLimitLease Take(string caller, int limit)
     {
         RateLimitLease lease = _callers.AttemptAcquire((caller, limit));
@@ -41,6 +47,6 @@ internal sealed class CallerQuota
         }
 
         lease.Dispose();
-        throw new ProblemException(new QuotaExceeded(_what, limit, limit));
+        throw new ProblemException(new QuotaExceeded(_what, limit, limit, _setting));
     }
 }

@@ -3,88 +3,97 @@ using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Leaves room for others, whatever one caller does: of waiting requests, event streams and unread answers, of connections, of requests in a
-/// second, and of what can be stored (<see cref="StoreAccount"/>). A caller is a principal; where nobody says who they are, an address, which has no limits unless they are set.
+/// Middleware that enforces per-client quotas, so that one client cannot exhaust the service. It limits waiting requests, event streams,
+/// unread responses, connections and the request rate, and attributes stored data to the client (<see cref="StoreAccount"/>). A client is a
+/// principal, or an IP address if it is anonymous. Anonymous clients have a quota only if one is configured.
 /// </summary>
-internal sealed class CallerShares(RequestDelegate next, CurrentSettings current, UnreadAnswers unread)
+internal sealed class CallerShares(
+    RequestDelegate next,
+    IOptionsMonitor<QuotaOptions> quotas,
+    IOptions<ServerOptions> server,
+    IOptions<AccessOptions> access,
+    UnreadResponses unread
+)
 {
-    private readonly bool _asksWho = current.Value.Access.IsOn;
+    private readonly bool _requiresAuthentication = access.Value.IsOn;
+    private readonly ServerOptions _limits = server.Value;
 
-    // Each has a timer, so it is made when it is needed.
-    private readonly Lazy<CallerQuota> _waiting = new(() => CallerQuota.AtOnce("requests that may wait"));
+    // Each quota has a timer, so it is created on first use.
+    private readonly Lazy<CallerQuota> _waiting = new(() => CallerQuota.AtOnce("waiting requests"));
     private readonly Lazy<CallerQuota> _connections = new(() => CallerQuota.AtOnce("connections"));
-    private readonly Lazy<CallerQuota> _requests = new(() => CallerQuota.PerSecond("requests a second"));
+    private readonly Lazy<CallerQuota> _requests = new(() => CallerQuota.PerSecond("requests per second"));
 
-    /// <summary>Programs follow events beside what they do, and must not be refused a lock for that.</summary>
-    private readonly Lazy<CallerQuota> _following = new(() => CallerQuota.AtOnce("event streams, and reads that may wait"));
+    /// <summary>Event streams and long polls have their own quota, so that a client with many watches can still wait for a lock.</summary>
+    private readonly Lazy<CallerQuota> _following = new(() => CallerQuota.AtOnce("event streams and long polls"));
 
     public Task InvokeAsync(HttpContext context)
     {
         ClientConnection? connection = context.Features.Get<ClientConnection>();
-        connection?.Hear();
+        connection?.MarkActive();
         EndpointMetadataCollection? endpoint = context.GetEndpoint()?.Metadata;
-        // Whoever has used up their share must not make the probes fail.
+        // Health probes bypass the quotas, so a client at its limit cannot make the instance look unhealthy.
         if (endpoint?.GetMetadata<RouteAccess>()?.Area == PublicArea.Probes)
         {
             return next(context);
         }
 
         bool isKnown = context.Principal is not null;
-        ApiOptions options = current.Value;
-        bool hasShare = options.Guards.PrincipalSharePercent < 100 || isKnown;
-        int percent = hasShare ? options.Coordination.CallerSharePercent : 100;
+        QuotaOptions options = quotas.CurrentValue;
+        bool hasShare = options.PrincipalSharePercent < 100 || isKnown;
+        int percent = hasShare ? options.SharePercent : 100;
         StoreAccount.Current = hasShare ? CallerAddress.NameOf(context) : null;
-        if (options.Guards.RequestsPerSecond is { } limit)
+        if (options.RequestsPerSecond is { } limit)
         {
             _requests.Value.Take(CallerAddress.NameOf(context), limit).Dispose();
         }
 
-        if (endpoint?.GetMetadata<AnswersAtLength>() is not null)
+        if (endpoint?.GetMetadata<LargeResponseMetadata>() is not null)
         {
             unread.Require(CallerAddress.NameOf(context), percent);
         }
 
         if (connection is not null)
         {
-            Use(connection, context, isLetIn: isKnown || !_asksWho, percent);
+            Use(connection, context, isAdmitted: isKnown || !_requiresAuthentication, percent);
         }
 
         Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
         return percent < 100 && endpoint?.GetMetadata<MayWait>() is not null
-            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(options.Coordination.MaxWaiters, percent)))
+            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(_limits.MaxWaiters, percent)))
             : next(context);
     }
 
-    private async Task WaitAsync(HttpContext context, RateLimitLease seat)
+    private async Task WaitAsync(HttpContext context, RateLimitLease slot)
     {
-        using (seat)
+        using (slot)
         {
             await next(context);
         }
     }
 
-    private void Use(ClientConnection connection, HttpContext context, bool isLetIn, int percent)
+    private void Use(ClientConnection connection, HttpContext context, bool isAdmitted, int percent)
     {
         try
         {
-            if (isLetIn)
+            if (isAdmitted)
             {
                 connection.Admit();
             }
 
             if (percent < 100)
             {
-                connection.Seat.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(current.Value.MaxConnections, percent));
+                connection.Slot.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(_limits.MaxConnections, percent));
             }
         }
         catch (ProblemException)
         {
             context.Response.Headers.Connection = "close";
-            if (context.GetEndpoint()?.Metadata.GetMetadata<KeepsOrEnds>() is null)
+            if (context.GetEndpoint()?.Metadata.GetMetadata<BypassesConnectionLimits>() is null)
             {
                 throw;
             }

@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace LockService.Api.Guards;
 
-/// <summary>One connection: pending until a request on it is let in, then in use.</summary>
-/// <param name="admission">What limits all of them.</param>
-/// <param name="connection">The server's connection.</param>
-/// <param name="source">Where it comes from.</param>
+/// <summary>The admission state of one connection. It is pending until one of its requests is admitted, and in use after that.</summary>
+/// <param name="admission">The limiter for all connections.</param>
+/// <param name="connection">Kestrel's connection.</param>
+/// <param name="source">The client's IPv4 address or IPv6 network.</param>
 internal sealed class ClientConnection(ConnectionAdmission admission, ConnectionContext connection, IPAddress source)
     : IDecrementConcurrentConnectionCountFeature
 {
@@ -20,16 +20,19 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
 
     internal IPAddress Source => source;
 
-    /// <summary>In whose share it is.</summary>
-    internal ConnectionSeat Seat { get; } = new();
+    /// <summary>The connection's slot in a client's connection quota.</summary>
+    internal ConnectionSlot Slot { get; } = new();
 
-    /// <summary>Its place among those that are pending; in no list if it is not. For <see cref="ConnectionAdmission"/> only, as is the next one.</summary>
+    /// <summary>
+    /// The node in the list of pending connections. Only <see cref="ConnectionAdmission"/> uses this and <see cref="IsInUse"/>, under its
+    /// lock.
+    /// </summary>
     internal LinkedListNode<ClientConnection> Place => field ??= new(this);
 
     internal bool IsInUse { get; set; }
 
-    /// <summary>Waits for the first bytes. Until then the connection costs little more than its socket.</summary>
-    /// <returns>False if there will be none.</returns>
+    /// <summary>Waits for the first bytes, so that an idle connection costs little more than its socket.</summary>
+    /// <returns>False if the connection closed before it sent anything.</returns>
     internal async Task<bool> BeginAsync()
     {
         PipeReader input = connection.Transport.Input;
@@ -46,14 +49,14 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The client has gone, or was silent for too long.
+            // The client disconnected, or the idle timeout aborted the connection.
         }
 
         return _hasBegun;
     }
 
-    /// <summary>A request has come.</summary>
-    internal void Hear()
+    /// <summary>Records that a request arrived, which makes a pending connection the last candidate for eviction.</summary>
+    internal void MarkActive()
     {
         if (!_isAdmitted)
         {
@@ -61,7 +64,7 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         }
     }
 
-    /// <summary>That request is let in.</summary>
+    /// <summary>Marks the connection as in use.</summary>
     /// <exception cref="ProblemException">Too many connections are in use.</exception>
     internal void Admit()
     {
@@ -69,13 +72,18 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         {
             _isAdmitted = admission.TryAdmit(this)
                 ? true
-                : throw new ProblemException(new QuotaExceeded("connections", admission.Limit, admission.Limit));
+                : throw new ProblemException(
+                    new QuotaExceeded("connections", admission.Limit, admission.Limit, "LockService:MaxConnections")
+                );
         }
     }
 
     internal void Abort() => connection.Abort();
 
-    /// <summary>Called every second, by a thread of the server's own. Once there is a first byte, the server's own deadlines count.</summary>
+    /// <summary>
+    /// Enforces the idle timeout before the first byte; after it, Kestrel's own timeouts apply. Kestrel's heartbeat calls this every
+    /// second.
+    /// </summary>
     internal void CountSecond()
     {
         if (!_hasBegun && ++_silentSeconds > ConnectionAdmission.IdleTime.TotalSeconds)
@@ -84,6 +92,6 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
         }
     }
 
-    /// <summary>It has become a socket. The server counts those by itself.</summary>
+    /// <summary>Called when the connection is upgraded to a WebSocket, which Kestrel limits separately.</summary>
     void IDecrementConcurrentConnectionCountFeature.ReleaseConnection() => admission.Remove(this);
 }

@@ -8,38 +8,46 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Limits connections so that those who say nothing keep nobody out.
+/// Limits connections in such a way that idle or unauthenticated connections cannot lock out real clients.
 /// <list type="number">
-/// <item>A connection is pending until a request on it has been let in. Probes, and callers who do not prove who they are, let none in.</item>
-/// <item>It may be silent for as long as one that is idle between two requests: clients open connections that they need only later, and would lose a request on one that is
-/// closed at that moment.</item>
-/// <item>Pending connections have the room that those in use leave, and always some. If it is full, a new one takes the place of the one that has been silent for
-/// longest, of an address that has more than its part. So whoever speaks at once is heard, the probes of an orchestrator above all.</item>
-/// <item>Beyond the limit for all others, requests are refused, and probes answered.</item>
+/// <item>A connection is pending until one of its requests is admitted. Health probes and requests that fail authentication do not admit
+/// it.</item>
+/// <item>A pending connection has the normal idle timeout. Clients open connections ahead of need, and would lose a request that races with
+/// an early close.</item>
+/// <item>Pending connections may use the capacity that admitted connections leave, and always a minimum. When that is full, a new
+/// connection evicts the longest-idle one from an address with at least the average number of them. A client that sends its request
+/// promptly, such as an orchestrator's probe, therefore gets through.</item>
+/// <item>When admitted connections reach the limit, requests on further connections are rejected, except for probes, renewals and
+/// releases.</item>
 /// </list>
 /// </summary>
-/// <param name="limit">How many connections may be in use.</param>
+/// <param name="limit">The maximum number of connections in use.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="log">Hears, now and then, that there is no room.</param>
+/// <param name="log">Receives a warning, at most once a minute, when pending connections are evicted.</param>
 internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock, ILogger<ConnectionAdmission> log)
 {
-    /// <summary>How long a connection may be idle: longer than clients and gateways keep one, so that these close it and no request meets a closed one.</summary>
+    /// <summary>
+    /// The idle timeout. It is longer than that of common clients and gateways, so that they close first and no request races with our
+    /// close.
+    /// </summary>
     internal static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(130);
 
-    /// <summary>Room for pending connections, however many are in use: at 10,000 new ones a second each has a tenth of a second to speak.</summary>
+    /// <summary>
+    /// The minimum capacity for pending connections. Even at 10,000 new connections per second, each has 100 ms to send its request.
+    /// </summary>
     private const int MinPending = 1000;
 
-    /// <summary>The most of them, however many may be in use: each can have sent most of a request.</summary>
+    /// <summary>The maximum capacity for pending connections. It bounds memory, because each can have buffered most of a request.</summary>
     private const int MaxPending = 10_000;
 
     private static readonly TimeSpan s_logInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
 
-    /// <summary>Those that have been silent for longest come first.</summary>
+    /// <summary>The pending connections, longest idle first.</summary>
     private readonly LinkedList<ClientConnection> _pending = new();
 
-    /// <summary>How many of them each address has.</summary>
+    /// <summary>The number of pending connections per address.</summary>
     private readonly Dictionary<IPAddress, int> _addresses = [];
 
     private long _inUse;
@@ -47,7 +55,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
 
     internal long Limit => limit;
 
-    /// <summary>Serves a connection from its beginning, before TLS, to its end.</summary>
+    /// <summary>Connection middleware that wraps the whole lifetime of a connection, including its TLS handshake.</summary>
     internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var client = new ClientConnection(this, connection, SourceOf(connection.RemoteEndPoint));
@@ -59,7 +67,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         if (Add(client) is { } surplus)
         {
             surplus.Abort();
-            Tell(surplus.Source);
+            LogEviction(surplus.Source);
         }
 
         try
@@ -72,11 +80,11 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         finally
         {
             Remove(client);
-            client.Seat.Close();
+            client.Slot.Close();
         }
     }
 
-    /// <summary>A request on a pending connection was let in.</summary>
+    /// <summary>Moves a pending connection to the connections in use.</summary>
     /// <returns>False if too many connections are in use.</returns>
     internal bool TryAdmit(ClientConnection client)
     {
@@ -84,7 +92,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         {
             if (client.Place.List is null)
             {
-                // Another request came first, or it has just been closed.
+                // A concurrent request has already admitted the connection, or it has just been closed.
                 return true;
             }
 
@@ -100,7 +108,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
     }
 
-    /// <summary>A pending connection has said something.</summary>
+    /// <summary>Moves a pending connection to the end of the eviction order.</summary>
     internal void Refresh(ClientConnection client)
     {
         lock (_gate)
@@ -113,7 +121,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
     }
 
-    /// <summary>The connection is over, or counted elsewhere.</summary>
+    /// <summary>Stops counting a connection that was closed or upgraded.</summary>
     internal void Remove(ClientConnection client)
     {
         lock (_gate)
@@ -124,7 +132,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
     }
 
-    /// <returns>The one whose place it takes; null if there was room.</returns>
+    /// <returns>The connection to evict, or null if there was capacity.</returns>
     private ClientConnection? Add(ClientConnection client)
     {
         lock (_gate)
@@ -136,7 +144,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
                 return null;
             }
 
-            // There is always an address that has no less than the average.
+            // At least one address has the average number or more, so this always finds a connection.
             int part = _pending.Count / _addresses.Count;
             ClientConnection surplus = _pending.First(one => _addresses[one.Source] >= part);
             Forget(surplus);
@@ -144,7 +152,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
     }
 
-    private void Tell(IPAddress source)
+    private void LogEviction(IPAddress source)
     {
         lock (_gate)
         {
@@ -173,7 +181,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         }
     }
 
-    /// <summary>The address, or of IPv6 the network: whoever has one such address has all that begin alike.</summary>
+    /// <summary>Returns the IPv4 address, or the /64 network of an IPv6 address, because one client usually controls a whole /64.</summary>
     private static IPAddress SourceOf(EndPoint? remote)
     {
         if (remote is not IPEndPoint { Address: var address })
@@ -201,7 +209,8 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         [LoggerMessage(
             1,
             LogLevel.Warning,
-            "There are so many connections without a request that new ones take their places. {Address} has more of them than others: block it if it is no client of yours"
+            "Too many connections have not sent a request, so idle ones are being closed. {Address} has an above-average number of "
+                + "them; block it if it is not one of your clients"
         )]
         internal static partial void Full(ILogger log, IPAddress address);
     }

@@ -1,51 +1,91 @@
+using System.ComponentModel.DataAnnotations;
 using System.Net;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Settings of what stands between callers and the endpoints.</summary>
-internal sealed record GuardOptions
+/// <summary>Settings of the middleware in front of the endpoints: browser protection, proxies, response buffering and the audit log.</summary>
+internal sealed class GuardOptions : IValidatableObject
 {
     /// <summary>
-    /// Names by which requests may call the service, besides <c>localhost</c> (<see cref="HostNames"/>); <c>*.example.com</c> stands for all below it, <c>*</c> for
-    /// any. Default: none, or any where callers must say who they are. Any: a web page whose name leads to the service can use it through the browser of a
-    /// visitor, unless callers must say who they are.
+    /// Comma-separated host names that requests may use besides <c>localhost</c>; <c>*.example.com</c> and <c>*</c> are wildcards. This
+    /// prevents DNS rebinding (<see cref="HostNames"/>). Default: none, or any if authentication is on.
     /// </summary>
-    public IReadOnlyList<string> AllowedHosts { get; init; } = [];
+    public string? AllowedHosts { get; set; }
 
-    /// <summary>Origins, such as <c>https://tools.example.com</c>, whose web pages may use the service. Default: none but the service's own.</summary>
-    public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
+    /// <summary>Comma-separated origins, such as <c>https://tools.example.com</c>, whose pages may call the service. Default: none.</summary>
+    public string? AllowedOrigins { get; set; }
 
-    /// <summary>Proxies that are believed when they say for whom they ask. Default: none. An address too many: its users can call themselves anybody.</summary>
-    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
+    /// <summary>Comma-separated addresses or networks of the proxies whose <c>X-Forwarded-For</c> header is trusted. Default: none.</summary>
+    public string? TrustedProxies { get; set; }
 
     /// <summary>
-    /// Bytes of long answers that callers have not read yet. Who has their share of them gets no other one; at twice as many the slowest are cut. Default
-    /// 32 MiB, range 8 MiB to 16 GiB. Small: consumers of many large messages are turned away. Large: callers who do not read can take that much
-    /// memory.
+    /// The MiB of large responses that may wait for clients to read them. A client that has used its share gets no further large response;
+    /// at twice this limit the slowest clients are disconnected. Default: 32.
     /// </summary>
-    public long MaxUnreadBytes { get; init; } = 32 * 1024 * 1024;
+    [Range(8, 16_384)]
+    public int MaxUnreadMegabytes { get; set; } = 32;
 
-    /// <summary>
-    /// The share of waiting requests, connections and unread answers that one caller may have, in percent, range 1 to 100. Default: 50 for principals, and 100 where
-    /// nobody says who they are; if it is set it holds for addresses, too. Small: a busy caller is turned away while there is room. 100: one can take all.
-    /// </summary>
-    public int? PrincipalSharePercent { get; init; }
+    /// <summary>A file that receives the audit log, regardless of log levels. Default: none; the audit log goes to the console.</summary>
+    public string? AuditFile { get; set; }
 
-    /// <summary>Requests that each principal, or each address without one, may send in a second, probes apart; range 1 to 1,000,000. Default: no limit.</summary>
-    public int? RequestsPerSecond { get; init; }
+    /// <summary>The size in MiB at which a new audit file is started. Ten files are kept. Default: 100.</summary>
+    [Range(1, 16_384)]
+    public int AuditFileMegabytes { get; set; } = 100;
 
-    /// <summary>The file that gets the audit, whatever the level of the log is. Default: none, and it is a part of the log.</summary>
-    public string? AuditFile { get; init; }
+    /// <summary>Whether reads are audited in addition to changes and rejected requests. Default: false.</summary>
+    public bool AuditReads { get; set; }
 
-    /// <summary>The size at which that file is rotated. Default 100 MiB, range 1 MiB to 16 GiB. Small: less is kept. Large: the disk needs room for ten times as much.</summary>
-    public long AuditFileBytes { get; init; } = 100 * 1024 * 1024;
+    /// <summary>The MiB of recent audit lines kept in memory for <c>GET /v1/audit</c>. Default: 4, about 9,000 changes.</summary>
+    [Range(1, 1_024)]
+    public int AuditMemoryMegabytes { get; set; } = 4;
 
-    /// <summary>Whether reads are audited like changes and refusals. Default: false. True: a line for each request.</summary>
-    public bool AuditReads { get; init; }
+    internal string[] Hosts => Setting.Split(AllowedHosts);
 
-    /// <summary>
-    /// Bytes of the newest lines of the audit that the instance remembers for whoever asks. Default 4 MiB, some 9,000 changes and 1,500 refusals; range 1 MiB to 1 GiB. Small: what was
-    /// done a while ago is in the logs only. Large: that much memory.
-    /// </summary>
-    public int AuditMemoryBytes { get; init; } = 4 * 1024 * 1024;
+    internal string[] Origins => Setting.Split(AllowedOrigins);
+
+    internal IPNetwork[] Proxies => [.. Setting.Split(TrustedProxies).Select(proxy => ParseNetwork(proxy)!.Value)];
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        foreach (string host in Hosts.Where(host => !IsHost(host)))
+        {
+            yield return Setting.Error(
+                nameof(AllowedHosts),
+                $"'{host}' is not a host name without a port, such as locks.example.com, *.example.com, or *."
+            );
+        }
+
+        foreach (string origin in Origins.Where(origin => !IsOrigin(origin)))
+        {
+            yield return Setting.Error(nameof(AllowedOrigins), $"'{origin}' is not an origin, such as https://tools.example.com.");
+        }
+
+        foreach (string proxy in Setting.Split(TrustedProxies).Where(proxy => ParseNetwork(proxy) is null))
+        {
+            yield return Setting.Error(
+                nameof(TrustedProxies),
+                $"'{proxy}' is not an address or a network, such as 10.0.0.7 or 10.1.0.0/16."
+            );
+        }
+    }
+
+    private static bool IsHost(string host) =>
+        host == HostNames.Any
+        || Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) != UriHostNameType.Unknown;
+
+    /// <summary>Browsers send an origin without a path and without the scheme's default port, so only that form can match.</summary>
+    private static bool IsOrigin(string origin) =>
+        Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
+        && uri.Host.Length > 0
+        && string.Equals(uri.GetLeftPart(UriPartial.Authority), origin, StringComparison.OrdinalIgnoreCase);
+
+    private static IPNetwork? ParseNetwork(string text)
+    {
+        if (IPAddress.TryParse(text, out IPAddress? address))
+        {
+            return new IPNetwork(address, address.GetAddressBytes().Length * 8);
+        }
+
+        return IPNetwork.TryParse(text, out IPNetwork network) ? network : null;
+    }
 }

@@ -1,10 +1,11 @@
 using LockService.Api.Requests;
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Guards;
 
-/// <summary>Puts the guards in front of everything else.</summary>
+/// <summary>Registers the request limits, the audit log, CORS and forwarded headers.</summary>
 internal static class GuardSetup
 {
     private static readonly TimeSpan s_preflightAge = TimeSpan.FromHours(1);
@@ -12,7 +13,6 @@ internal static class GuardSetup
     private static readonly string[] s_exposedHeaders =
     [
         "ETag",
-        "Idempotency-Record",
         "Idempotency-Replayed",
         "Location",
         "RateLimit",
@@ -23,68 +23,89 @@ internal static class GuardSetup
         "X-Request-Id",
     ];
 
-    internal static void AddGuards(this WebApplicationBuilder builder, GuardOptions options)
+    internal static void AddGuards(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton<UnreadAnswers>();
+        builder.Services.AddSingleton(services =>
+            ActivatorUtilities.CreateInstance<UnreadResponses>(services, (long)OptionsOf(services).MaxUnreadMegabytes << 20)
+        );
         builder.Services.AddSingleton<LongBodies>();
-        builder.Services.AddSingleton<TakeTurnForLongAnswer>(services => services.GetRequiredService<UnreadAnswers>().TakeTurnAsync);
-        builder.Services.AddSingleton<AuditMemory>();
-        builder.Services.AddSingleton(services => OpenTrail(options, services.GetRequiredService<TimeProvider>()));
-        builder.Services.AddCors(cors => cors.AddDefaultPolicy(policy => Allow(policy, options)));
-        // After the framework's own setup, which believes everybody if ASPNETCORE_FORWARDEDHEADERS_ENABLED is set.
-        builder.Services.PostConfigure<ForwardedHeadersOptions>(forwarded => Believe(forwarded, options));
+        builder.Services.AddSingleton<AcquireLargeResponseSlot>(services =>
+            services.GetRequiredService<UnreadResponses>().AcquireSlotAsync
+        );
+        builder.Services.AddSingleton(services => new AuditMemory(OptionsOf(services).AuditMemoryMegabytes << 20));
+        builder.Services.AddSingleton(services => new AuditFile(
+            OptionsOf(services).AuditFile!,
+            (long)OptionsOf(services).AuditFileMegabytes << 20
+        ));
+        builder.Services.AddSingleton(OpenTrail);
+        builder.Services.AddCors();
+        builder
+            .Services.AddOptions<CorsOptions>()
+            .Configure<IOptions<GuardOptions>>((cors, options) => cors.AddDefaultPolicy(policy => Allow(policy, options.Value)));
+        // PostConfigure overrides the framework's setup, which trusts every proxy if ASPNETCORE_FORWARDEDHEADERS_ENABLED is set.
+        builder
+            .Services.AddOptions<ForwardedHeadersOptions>()
+            .PostConfigure<IOptions<GuardOptions>>((forwarded, options) => TrustProxies(forwarded, options.Value));
     }
 
-    /// <summary>Learns who asks. What follows, problems included, knows the address and the scheme.</summary>
+    /// <summary>
+    /// Adds forwarded headers and CORS. They come first, so that all later middleware sees the client's real address and scheme.
+    /// </summary>
     internal static void UseCallers(this WebApplication app)
     {
-        GuardOptions options = app.Services.GetRequiredService<GuardOptions>();
-        if (options.TrustedProxies.Count > 0)
+        GuardOptions options = OptionsOf(app.Services);
+        if (options.Proxies.Length > 0)
         {
             app.UseForwardedHeaders();
         }
 
-        if (options.AllowedOrigins.Count > 0)
+        if (options.Origins.Length > 0)
         {
             app.UseCors();
         }
     }
 
-    private static AuditTrail OpenTrail(GuardOptions options, TimeProvider clock)
+    private static GuardOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<GuardOptions>>().Value;
+
+    private static AuditTrail OpenTrail(IServiceProvider services)
     {
-        if (options.AuditFile is not { } path)
+        TimeProvider clock = services.GetRequiredService<TimeProvider>();
+        if (OptionsOf(services).AuditFile is null)
         {
-            // The writer of the other logs locks itself while it writes.
-            return new AuditTrail(Console.OpenStandardOutput(), Console.Out, clock);
+            // The console logger locks Console.Out while it writes, so sharing that lock keeps lines from interleaving.
+            return new AuditTrail(Console.OpenStandardOutput().Write, Console.Out, clock);
         }
 
-        // A service that cannot write it does not start.
-        RotatingFile.Open(path).Dispose();
-        return new AuditTrail(new RotatingFile(path, options.AuditFileBytes), new object(), clock);
+        // The empty write makes the start fail if the file cannot be written.
+        AuditFile file = services.GetRequiredService<AuditFile>();
+        file.Write([]);
+        return new AuditTrail(file.Write, file, clock);
     }
 
-    /// <summary>No credentials of the browser's own: a page says who asks in a header that it sets itself.</summary>
+    /// <summary>
+    /// Builds the CORS policy. Browser credentials such as cookies are not allowed: a page must set the Authorization header itself.
+    /// </summary>
     private static void Allow(CorsPolicyBuilder policy, GuardOptions options) =>
         policy
-            .WithOrigins([.. options.AllowedOrigins])
+            .WithOrigins(options.Origins)
             .AllowAnyMethod()
             .AllowAnyHeader()
             .WithExposedHeaders(s_exposedHeaders)
             .SetPreflightMaxAge(s_preflightAge);
 
-    private static void Believe(ForwardedHeadersOptions forwarded, GuardOptions options)
+    private static void TrustProxies(ForwardedHeadersOptions forwarded, GuardOptions options)
     {
         forwarded.KnownProxies.Clear();
         forwarded.KnownIPNetworks.Clear();
-        foreach (System.Net.IPNetwork proxy in options.TrustedProxies)
+        foreach (System.Net.IPNetwork proxy in options.Proxies)
         {
             forwarded.KnownIPNetworks.Add(proxy);
         }
 
-        // As many proxies as trust each other. Without any, the framework would believe all.
+        // Follow a chain of trusted proxies of any length. With an empty list the framework would trust every sender, so ignore the headers
+        // then.
         forwarded.ForwardLimit = null;
         forwarded.ForwardedHeaders =
-            options.TrustedProxies.Count > 0 ? ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto : ForwardedHeaders.None;
+            options.Proxies.Length > 0 ? ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto : ForwardedHeaders.None;
     }
 }

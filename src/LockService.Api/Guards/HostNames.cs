@@ -4,14 +4,14 @@ using Microsoft.Extensions.Primitives;
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// The names by which requests may call the service. A web page can have its own name lead to the address of the service, and then the browser of
-/// each visitor takes the two for one. On a local network that works with every name that the network's DNS does not know, whatever its ending. So a name
-/// must be one that always leads to the visitor's own machine, or be allowed by a setting.
+/// The allowed values of the Host header, which prevent DNS rebinding. An attacker can point their own host name at the service's address,
+/// so that a visitor's browser treats the service as part of the attacker's origin. On a local network this also works with suffixes such
+/// as .local, so the only names allowed by default are localhost and its subdomains.
 /// </summary>
-/// <param name="allowed">What the setting allows.</param>
+/// <param name="allowed">The configured host names and wildcards.</param>
 /// <param name="isReachable">
-/// Whether others reach the service, who may call it by its address. No page can have an address for its name. Where nobody else reaches the service, no address
-/// but the loopback's is its own.
+/// Whether other machines may connect. If so, any IP address is allowed as the host, because rebinding needs a name. Otherwise only
+/// loopback addresses are.
 /// </param>
 internal sealed class HostNames(IReadOnlyList<string> allowed, bool isReachable)
 {
@@ -24,7 +24,7 @@ internal sealed class HostNames(IReadOnlyList<string> allowed, bool isReachable)
 
     internal bool Allows(HostString host)
     {
-        // Some probes of load balancers give no name. Browsers always do.
+        // Some load balancer probes send no Host header. Browsers always send one.
         if (_any || !host.HasValue)
         {
             return true;

@@ -1,19 +1,20 @@
 using System.Text.Json.Nodes;
-using LockService.Node;
+using LockService.EmbeddedStore;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The commands that write the store into one file, and make a store of that. <c>lockctl</c> hands its commands of these names over to them.</summary>
+/// <summary>The <c>backup</c> and <c>restore</c> commands. <c>lockctl</c> delegates its commands of the same names to them.</summary>
 internal static class BackupCommand
 {
     private const string Backup = "backup";
     private const string Restore = "restore";
     private const string ToZooKeeper = "--to-zookeeper";
+    private const string Salvage = "--salvage";
     private const string Json = "--json";
 
-    /// <summary>Runs what the arguments ask for.</summary>
-    /// <returns>False if they begin with none of the commands.</returns>
-    /// <exception cref="StartupException">They begin with one and are wrong.</exception>
+    /// <summary>Runs the command if the first argument names it.</summary>
+    /// <returns>False if the arguments are not for this command.</returns>
+    /// <exception cref="StartupException">The command's arguments are invalid.</exception>
     internal static bool TryRun(string[] args)
     {
         if (args is not [Backup or Restore, ..])
@@ -21,14 +22,15 @@ internal static class BackupCommand
             return false;
         }
 
-        MovedData moved = Array.FindAll(args, one => one != Json) switch
+        BackupSummary moved = Array.FindAll(args, one => one != Json) switch
         {
-            [Backup, var file, "--from", var data] => NodeBackup.Write([data], file),
-            [Backup, var file, "--from", var data, "--from", var logs] => NodeBackup.Write([data, logs], file),
-            [Restore, var file, "--to", var directory] => NodeBackup.RestoreNode(file, directory),
-            [Restore, var file, ToZooKeeper, var directory] => NodeBackup.RestoreEnsemble(file, directory),
+            [Backup, var file, "--from", var data] => StoreBackup.Write([data], file),
+            [Backup, var file, "--from", var data, Salvage] => StoreBackup.Write([data], file, salvage: true),
+            [Backup, var file, "--from", var data, "--from", var logs] => StoreBackup.Write([data, logs], file),
+            [Restore, var file, "--to", var directory] => StoreBackup.RestoreEmbedded(file, directory),
+            [Restore, var file, ToZooKeeper, var directory] => StoreBackup.RestoreEnsemble(file, directory),
             _ => throw new StartupException([
-                "backup NEW-FILE --from DATA-DIRECTORY",
+                "backup NEW-FILE --from DATA-DIRECTORY [--salvage]",
                 "backup NEW-FILE --from ZOOKEEPER-DATADIR [--from ZOOKEEPER-DATALOGDIR]",
                 "restore FILE --to NEW-DATA-DIRECTORY",
                 "restore FILE --to-zookeeper NEW-DIRECTORY",
@@ -43,7 +45,8 @@ internal static class BackupCommand
                     ["bytes"] = moved.Bytes,
                     ["changedAt"] = moved.ChangedAt.UtcDateTime,
                 }.ToJsonString()
-                : $"{moved.Nodes} nodes, {Math.Max(1, moved.Bytes >> 20)} MiB in memory, are in {moved.Path}. The last change was made at {moved.ChangedAt:yyyy-MM-dd HH:mm:ss} UTC."
+                : $"Wrote {moved.Nodes} znodes ({Math.Max(1, moved.Bytes >> 20)} MiB in memory) to {moved.Path}. The last change was "
+                    + $"made at {moved.ChangedAt:yyyy-MM-dd HH:mm:ss} UTC."
         );
         foreach (string warning in args[0] == Restore ? Warnings(moved, args.Contains(ToZooKeeper)) : [])
         {
@@ -53,21 +56,32 @@ internal static class BackupCommand
         return true;
     }
 
-    private static IEnumerable<string> Warnings(MovedData moved, bool isEnsemble)
+    private static IEnumerable<string> Warnings(BackupSummary moved, bool isEnsemble)
     {
-        if (isEnsemble && moved.HasTtl)
+        if (moved.MissingTokenFile is { } tokenFile)
         {
-            yield return "Some have a time to live: start the servers with -Dzookeeper.extendedTypesEnabled=true, or they delete these nodes.";
+            yield return $"Warning: {tokenFile} had no record of earlier fencing tokens. That is expected for the first restore. "
+                + "If this data was restored before, tokens may be issued twice: "
+                + "add a line with a recent token to that file, and restore again before you start the service.";
         }
 
-        if (!isEnsemble && moved.Bytes > new NodeOptions().MaxBytes / 2)
+        if (isEnsemble && moved.HasTtl)
         {
-            yield return $"There is little or no room for more: set LockService:EmbeddedMaxMegabytes, to {moved.Bytes >> 19} for instance.";
+            yield return "Some znodes have a TTL. Start the servers with -Dzookeeper.extendedTypesEnabled=true, or they will delete these "
+                + "znodes.";
+        }
+
+        if (!isEnsemble && moved.Bytes > new EmbeddedStoreOptions().MaxBytes / 2)
+        {
+            yield return "The data fills more than half of the embedded store's default capacity on this machine. "
+                + $"Give the service at least {6 * moved.Bytes >> 20} MiB of memory, "
+                + $"and set LockService:EmbeddedMaxMegabytes to at least {2 * moved.Bytes >> 20}.";
         }
 
         if (!isEnsemble && moved.ForeignSchemes.Count > 0)
         {
-            yield return $"Some are reserved for users that only an ensemble knows ({string.Join(", ", moved.ForeignSchemes)}). The service cannot use these.";
+            yield return "Some znodes have ACLs with schemes that the embedded store does not support "
+                + $"({string.Join(", ", moved.ForeignSchemes)}). The service cannot access these znodes.";
         }
     }
 }

@@ -1,22 +1,25 @@
 using System.Globalization;
 using LockService.Api.Access;
-using LockService.Node;
+using LockService.EmbeddedStore;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The command that says before a start what is wrong or risky. It leaves nothing behind, and may run beside an instance.</summary>
+/// <summary>
+/// The <c>check</c> command, which reports errors and risks in the configuration and environment. It changes nothing and can run alongside
+/// an instance.
+/// </summary>
 internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 {
     private const string Limits = "/proc/self/limits";
 
-    /// <summary>For the program's own files, the store, and probes.</summary>
+    /// <summary>The file descriptors reserved for the program's own files, the store and health probes.</summary>
     private const int OwnFiles = 1024;
 
     private static readonly TimeSpan s_renewalTime = TimeSpan.FromDays(14);
 
-    /// <summary>Runs what the arguments ask for.</summary>
-    /// <returns>False if they do not begin with the command.</returns>
-    /// <exception cref="StartupException">The service would not start, or not serve.</exception>
+    /// <summary>Runs the command if the first argument names it.</summary>
+    /// <returns>False if the arguments are not for this command.</returns>
+    /// <exception cref="StartupException">The check found an error that prevents the service from starting or serving requests.</exception>
     internal static async Task<bool> TryRunAsync(string[] args)
     {
         if (args is not ["check", .. var settings])
@@ -26,19 +29,29 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 
         var report = new CheckReport(Console.Out, TimeProvider.System);
         await new CheckCommand(report, TimeProvider.System).RunAsync(settings);
-        return report.Errors == 0 ? true : throw new StartupException(["The service cannot run like this."]);
+        return report.Errors == 0 ? true : throw new StartupException(["The service cannot run until the errors above are fixed."]);
     }
 
     private async Task RunAsync(string[] settings)
     {
         WebApplicationBuilder builder = ServiceDefaults.CreateBuilder(settings);
-        SettingsFile.AddTo(builder);
-        ApiOptions options = SettingsReader.Read(builder.Configuration, settings);
-        report.Ok("All settings are known and in their ranges.");
-        CheckAddresses(builder.Configuration, options.Access);
+        builder.Services.AddSettings(settings);
+        builder.Logging.ClearProviders();
+        await using WebApplication app = builder.Build();
+        app.Services.ValidateSettings();
+        SettingsFile.AddTo(app);
+        report.Ok("All settings are valid.");
+        CheckAddresses(builder.Configuration, app.Services.GetOptions<AccessOptions>());
         HttpsSetup.FilesIn(builder.Configuration).ToList().ForEach(CheckCertificate);
-        CheckOpenFiles(options.MaxConnections);
-        await (options.Node is { } node ? CheckEmbeddedAsync(node) : new EnsembleCheck(options.Coordination, report, clock).RunAsync());
+        CheckOpenFiles(app.Services.GetOptions<ServerOptions>().MaxConnections);
+        if (app.Services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } embedded)
+        {
+            await CheckEmbeddedAsync(embedded);
+        }
+        else
+        {
+            await new EnsembleCheck(app.Services.GetCoordinationOptions(), report, clock).RunAsync();
+        }
     }
 
     private void CheckAddresses(ConfigurationManager configuration, AccessOptions access)
@@ -63,8 +76,8 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
             {
                 report.Warn(
                     access.Anonymous
-                        ? $"Whoever reaches {address} may do everything. Set LockService__KeyFile and give callers keys."
-                        : $"Keys and lease ids travel to {address} in clear. Use https, unless the network encrypts."
+                        ? $"Anyone who can reach {address} has full access. Set LockService__KeyFile and give clients API keys."
+                        : $"API keys and lease ids are sent to {address} unencrypted. Use https, unless the network encrypts traffic."
                 );
             }
         }
@@ -75,12 +88,12 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         try
         {
             DateTimeOffset end = ServerCertificate
-                .Read(ReloadedFile<ServerCertificate>.ReadBytes(files.Path), null, files.KeyPath, files.Password)
+                .Read(FileReloader.ReadBytes(files.Path), null, files.KeyPath, files.Password)
                 .Context.TargetCertificate.NotAfter;
-            report.Judge(
+            report.Check(
                 end - clock.GetUtcNow() > s_renewalTime,
                 $"The certificate {files.Path} is valid until {end:u}.",
-                "Callers refuse it after that. Replace it."
+                "Clients reject an expired certificate. Renew it."
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
@@ -91,14 +104,14 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 
     private void CheckOpenFiles(long connections)
     {
-        // As many WebSockets as other connections.
+        // MaxConnections applies separately to HTTP connections and to WebSockets.
         long needed = (2 * connections) + OwnFiles;
         string? line = File.Exists(Limits)
             ? File.ReadLines(Limits).FirstOrDefault(one => one.StartsWith("Max open files", StringComparison.Ordinal))
             : null;
         if (long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], CultureInfo.InvariantCulture, out long limit))
         {
-            report.Judge(
+            report.Check(
                 limit >= needed,
                 $"The process may open {limit} files, and needs up to {needed}.",
                 "Raise LimitNOFILE or ulimit -n, or lower LockService__MaxConnections."
@@ -106,21 +119,22 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         }
     }
 
-    private async Task CheckEmbeddedAsync(NodeOptions node)
+    private async Task CheckEmbeddedAsync(EmbeddedStoreOptions node)
     {
         long memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        report.Judge(
+        report.Check(
             memory >= 2 * node.MaxBytes,
-            $"The process may have a heap of {memory >> 20} MiB, and the embedded store {node.MaxBytes >> 20} MiB of it.",
-            "Callers who fill the store can end the process. Give it twice as much as LockService__EmbeddedMaxMegabytes."
+            $"The process's heap limit is {memory >> 20} MiB, and the embedded store may use {node.MaxBytes >> 20} MiB.",
+            "The process can run out of memory if clients fill the store. Allow it twice as much memory as "
+                + "LockService__EmbeddedMaxMegabytes."
         );
         if (node.Directory is not { } directory)
         {
-            report.Warn("The state is in memory, and gone when the service ends.");
+            report.Warn("The state is in memory and is lost when the service stops.");
             return;
         }
 
-        // The service makes what is missing.
+        // The service creates missing directories, so test the nearest one that exists.
         while (!Path.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
         {
             directory = parent;
@@ -138,14 +152,16 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
                 await probe.WriteAsync(new byte[4096]);
                 probe.Flush(flushToDisk: true);
             });
-            if (ZooKeeperNode.EndOf(directory) is { } end)
+            if (EmbeddedServer.DescribeDataLoss(directory) is { } when)
             {
-                report.Warn($"All in {node.Directory} is gone {end}. Set LockService__DataDirectory to a directory on a disk or a volume.");
+                report.Warn(
+                    $"The data in {node.Directory} will be lost {when}. Set LockService__DataDirectory to a directory on a disk or a volume."
+                );
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            report.Fail($"LockService__DataDirectory: {EmbeddedStore.CannotWrite(node.Directory)} ({e.Message})");
+            report.Fail($"LockService__DataDirectory: {CoordinationHost.CannotWrite(node.Directory)} ({e.Message})");
         }
     }
 }

@@ -1,30 +1,32 @@
 namespace LockService.Api.Hosting;
 
-/// <summary>What <see cref="CheckCommand"/> finds, a line for each thing.</summary>
+/// <summary>Prints the findings of <see cref="CheckCommand"/>, one per line.</summary>
 internal sealed class CheckReport(TextWriter output, TimeProvider clock)
 {
     private const int Writes = 21;
 
-    /// <summary>Each change waits for a write, and for the one before it. etcd asks the same of its disks.</summary>
+    /// <summary>
+    /// The median write latency above which a disk is reported as slow. etcd recommends the same threshold for its fsync latency.
+    /// </summary>
     private static readonly TimeSpan s_slowWrite = TimeSpan.FromMilliseconds(10);
 
     internal int Errors { get; private set; }
 
     internal void Ok(string fact) => output.WriteLine($"ok       {fact}");
 
-    /// <summary>The service would run, at a risk.</summary>
+    /// <summary>Reports a risk that does not prevent the service from running.</summary>
     internal void Warn(string text) => output.WriteLine($"warning  {text}");
 
-    /// <summary>The service would not start, or not serve.</summary>
+    /// <summary>Reports an error that prevents the service from starting or serving requests.</summary>
     internal void Fail(string text)
     {
         Errors++;
         output.WriteLine($"error    {text.ReplaceLineEndings(" ")}");
     }
 
-    internal void Judge(bool isWell, string fact, string advice)
+    internal void Check(bool isOk, string fact, string advice)
     {
-        if (isWell)
+        if (isOk)
         {
             Ok(fact);
         }
@@ -45,10 +47,10 @@ internal sealed class CheckReport(TextWriter output, TimeProvider clock)
         }
 
         times.Sort();
-        Judge(
+        Check(
             times[Writes / 2] <= s_slowWrite,
             $"A write to {target} takes {times[Writes / 2].TotalMilliseconds:0.0} ms, the slowest of {Writes} took {times[^1].TotalMilliseconds:0.0} ms.",
-            "Every change waits for one. Give the store an SSD of its own, near the service."
+            "Every change waits for such a write. Give the store a dedicated SSD and a low-latency connection to the service."
         );
     }
 }

@@ -7,34 +7,37 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Ends the connections of machines that have gone without a word: one that loses its power or its network closes nothing, and its callers would wait for
-/// ever.
+/// Closes the connections of hosts that have vanished. A host that loses power or its network sends no FIN or RST, so its waiters would
+/// otherwise keep their queue positions until they time out.
 /// </summary>
 /// <remarks>
-/// 1. A connection on which nothing happens is asked for a sign of life every second, by TCP's keep-alive. What was sent and is not acknowledged is sent
-/// again, which asks as well: every second, too, from Linux 6.15 on. So whatever is on the connection, the system hears from a machine that is there.
-/// 2. The server's heartbeat looks when that was. After a moment of silence the machine is suspected, and its callers are granted nothing.
-/// 3. After <see cref="MaxSilentBeats"/> the connection is ended, and with it all that waits for it.
-/// <para>Heartbeats are counted, and not the time: after a pause of this machine all others have been silent for long. Systems that do not tell of their
-/// connections as Linux does end them by themselves, but only if nothing was sent in vain.</para>
+/// <list type="number">
+/// <item>TCP keep-alive probes an idle connection every second. Unacknowledged data is retransmitted instead, on Linux 6.15 and later also
+/// every second. Either way, the kernel hears regularly from a live peer.</item>
+/// <item>Kestrel's heartbeat reads the time since the last packet from TCP_INFO. After a short silence the peer is suspected, and its
+/// waiters are not granted leases.</item>
+/// <item>After <see cref="MaxSilentBeats"/> silent heartbeats, the connection is aborted, which cancels its requests.</item>
+/// </list>
+/// The limit counts heartbeats rather than elapsed time, because after a pause of this process every peer would appear to have been silent.
+/// Other operating systems have only step 1, which detects a dead peer only if no unacknowledged data is outstanding.
 /// </remarks>
 internal static class DeadPeerDetection
 {
-    /// <summary>So many seconds after the machine has gone its callers are out of all queues, and some 2 s later at most.</summary>
+    /// <summary>A dead peer's waiters leave their queues after this many seconds, plus at most about 2 s.</summary>
     private const int MaxSilentBeats = 10;
 
-    /// <summary>Longer than between two signs of life: one second, and the time that the network takes.</summary>
+    /// <summary>The silence after which a peer is suspected: the probe interval of one second plus a margin for network latency.</summary>
     private const int SuspiciousMs = 1_500;
 
     /// <summary>IPPROTO_TCP and TCP_INFO.</summary>
     private const int TcpLevel = 6;
     private const int TcpInfo = 11;
 
-    /// <summary>TCP_RTO_MAX_MS, and the least that it can be.</summary>
+    /// <summary>The socket option TCP_RTO_MAX_MS and its minimum value.</summary>
     private const int LongestPause = 44;
     private const int LongestPauseMs = 1000;
 
-    /// <summary>In struct tcp_info: the milliseconds since data came, and since an acknowledgement did.</summary>
+    /// <summary>The offsets of tcpi_last_data_recv and tcpi_last_ack_recv in struct tcp_info. Both fields are in milliseconds.</summary>
     private const int LastDataReceived = 52;
     private const int LastAckReceived = 56;
 
@@ -67,13 +70,13 @@ internal static class DeadPeerDetection
         {
             var peer = new Peer(connection, socket);
             connection.Features.Set(peer.Liveness);
-            heartbeat.OnHeartbeat(static peer => ((Peer)peer).Look(), peer);
+            heartbeat.OnHeartbeat(static peer => ((Peer)peer).CheckLiveness(), peer);
         }
     }
 
     /// <summary>
-    /// Has the system send again every second what is not acknowledged. It would wait for twice as long each time, and a machine that is back after 7 s would be heard from
-    /// after 13, when its connection has been ended.
+    /// Caps the retransmission timeout at one second. With exponential backoff, a peer that recovers after 7 s would not be probed again
+    /// until 13 s, by which time its connection has been aborted.
     /// </summary>
     private static void LimitPauses(Socket socket)
     {
@@ -88,19 +91,19 @@ internal static class DeadPeerDetection
         }
         catch (SocketException)
         {
-            // An older system.
+            // The kernel is older than 6.15.
             s_canLimitPauses = false;
         }
     }
 
-    /// <summary>The machine at the other end of a connection.</summary>
+    /// <summary>Tracks the liveness of one connection's remote host.</summary>
     private sealed class Peer(ConnectionContext connection, Socket socket)
     {
         private int _silentBeats;
 
         internal CallerLiveness Liveness { get; } = new();
 
-        internal void Look()
+        internal void CheckLiveness()
         {
             if (connection.ConnectionClosed.IsCancellationRequested)
             {
@@ -111,7 +114,7 @@ internal static class DeadPeerDetection
             Liveness.IsSuspected = _silentBeats > 0;
             if (_silentBeats == MaxSilentBeats)
             {
-                connection.Abort(new ConnectionAbortedException("The other machine gives no sign of life."));
+                connection.Abort(new ConnectionAbortedException("The remote host stopped responding."));
             }
         }
 
@@ -125,7 +128,7 @@ internal static class DeadPeerDetection
             }
             catch (Exception e) when (e is ObjectDisposedException or SocketException)
             {
-                // The connection has just ended.
+                // The connection has just been closed.
                 return 0;
             }
         }

@@ -4,13 +4,19 @@ using LockService.ZooKeeper;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The part of <see cref="CheckCommand"/> that asks ZooKeeper: each server by its four-letter words, and one through a session like those of the service.</summary>
+/// <summary>
+/// The ZooKeeper part of <see cref="CheckCommand"/>. It opens a session as the service would, and queries each server with four-letter
+/// commands.
+/// </summary>
 internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport report, TimeProvider clock)
 {
-    /// <summary>Sessions end at ticks, and a server may take some to notice that it has lost its leader: ZooKeeper's usual <c>syncLimit</c>.</summary>
+    /// <summary>
+    /// The minimum session timeout in ticks. It equals ZooKeeper's usual <c>syncLimit</c>, the time that a server may need to detect the
+    /// loss of its leader.
+    /// </summary>
     private const int FewestTicks = 5;
 
-    /// <summary>For each step.</summary>
+    /// <summary>The timeout of each step.</summary>
     private readonly TimeSpan _timeout = 4 * options.StoreDeadline;
 
     internal async Task RunAsync()
@@ -27,13 +33,13 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
         try
         {
             await client.WhenConnectedAsync().WaitAsync(_timeout, clock);
-            report.Judge(
+            report.Check(
                 client.SessionTimeout == options.SessionTimeout,
                 $"ZooKeeper grants a session timeout of {client.SessionTimeout.TotalMilliseconds} ms.",
                 $"LockService__SessionTimeoutMs asks for {options.SessionTimeout.TotalMilliseconds}. Servers allow 2 to 20 ticks, unless minSessionTimeout and maxSessionTimeout are set."
             );
             await CheckAccessAsync(client).WaitAsync(_timeout, clock);
-            // It changes nothing, and goes to the disks of a majority like every transaction.
+            // A check-only transaction changes nothing, but is written to a quorum of disks like any other.
             await report.MeasureAsync("ZooKeeper's disks", () =>
                 client.CommitAsync(new Transaction().Check("/", -1)).WaitAsync(_timeout, clock)
             );
@@ -57,23 +63,25 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             path = path[..Math.Max(1, path.LastIndexOf('/'))];
         }
 
-        // The second part is always refused, so that nothing is made.
+        // The version check always fails, so the transaction tests the create permission without creating anything.
         string probe = $"{path.TrimEnd('/')}/check-{client.SessionId:x}";
         TransactionResult tried = await client.CommitAsync(new Transaction().Create(probe, default, CreateMode.Ephemeral).Check(probe, 1));
         if (tried.FailedIndex == 0)
         {
             report.Fail(
-                $"The service may not create nodes below {path} ({tried.Error}). Check its user and password, and the ACL of that node."
+                $"The service is not allowed to create znodes below {path} ({tried.Error}). Check its user and password, and the ACL of "
+                    + "that znode."
             );
             return;
         }
 
         IReadOnlyList<Acl> acl = (await client.GetAclAsync(options.Root))?.Entries ?? options.Credentials.OwnNodes;
         bool isOpen = acl.Any(entry => entry.Scheme == "world");
-        report.Judge(
+        report.Check(
             !isOpen,
             $"The ACL of {options.Root} is {(isOpen ? "open" : "closed")} to the world.",
-            "Whoever reaches ZooKeeper can take locks away. Let only the service reach it, or set LockService__ZooKeeperDigestUser before the first start."
+            "Anyone who can reach ZooKeeper can delete locks. Restrict network access to ZooKeeper, or set "
+                + "LockService__ZooKeeperDigestUser before the first start."
         );
     }
 
@@ -85,22 +93,23 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             CheckVersion(server, await AskAsync("srvr"));
             if (NumberIn(await AskAsync("conf"), "tickTime") is { } tick)
             {
-                report.Judge(
+                report.Check(
                     session.TotalMilliseconds >= FewestTicks * tick,
                     $"{server} has a tick time of {tick} ms.",
-                    $"A session of fewer than {FewestTicks} ticks may not outlive the failure of a server. Raise LockService__SessionTimeoutMs to {FewestTicks * tick}."
+                    $"A session timeout of fewer than {FewestTicks} ticks may expire when a server fails. Raise "
+                        + $"LockService__SessionTimeoutMs to {FewestTicks * tick}."
                 );
             }
             else
             {
-                report.Warn($"{server} does not tell its tick time. Add conf to its 4lw.commands.whitelist.");
+                report.Warn($"{server} does not report its tick time. Add conf to its 4lw.commands.whitelist.");
             }
 
             CheckHeap(server, NumberIn(await AskAsync("envi"), "os.memory.max"));
         }
         catch (IOException e)
         {
-            report.Warn($"{server} does not answer: {e.Message}");
+            report.Warn($"{server} does not respond: {e.Message}");
         }
 
         Task<string> AskAsync(string word) => FourLetterWord.AskAsync(server, word, options.Tls, deadline.Token);
@@ -109,25 +118,27 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
     private void CheckVersion(ServerName server, string answer)
     {
         Version? version = OldZooKeeperWarning.VersionIn(answer);
-        report.Judge(
+        report.Check(
             version >= OldZooKeeperWarning.Safe,
-            version is null ? $"{server} does not tell its version: it may have no quorum." : $"{server} is version {version}.",
-            $"Before {OldZooKeeperWarning.Safe} ZooKeeper can lose what it acknowledged (ZOOKEEPER-4394, 4409, 4712, 4925), and two callers can then hold one lock."
+            version is null ? $"{server} does not report its version: it may have no quorum." : $"{server} is version {version}.",
+            $"Before {OldZooKeeperWarning.Safe}, ZooKeeper can lose acknowledged writes (ZOOKEEPER-4394, 4409, 4712, 4925), and two "
+                + "clients can then hold the same lock."
         );
         if (answer.Contains("Mode: standalone", StringComparison.Ordinal))
         {
-            report.Warn($"{server} is a single server. Nobody is served while it is away. Run three.");
+            report.Warn($"{server} is a single server, so the service is unavailable whenever it is down. Run three servers.");
         }
     }
 
     private void CheckHeap(ServerName server, long? megabytes) =>
-        report.Judge(
-            // Some collectors of Java leave up to a ninth out of what they tell.
+        report.Check(
+            // Some Java garbage collectors report up to a ninth less than the configured heap.
             megabytes >= options.ZooKeeperMegabytes * 7 / 8,
-            megabytes is null ? $"{server} does not tell its heap." : $"{server} has a heap of {megabytes} MiB.",
+            megabytes is null ? $"{server} does not report its heap size." : $"{server} has a heap of {megabytes} MiB.",
             megabytes is null
                 ? "Add envi to its 4lw.commands.whitelist."
-                : $"LockService__ZooKeeperMegabytes says {options.ZooKeeperMegabytes}, so callers may store more than it can hold. Lower that, or raise its -Xmx."
+                : $"LockService__ZooKeeperMegabytes is {options.ZooKeeperMegabytes}, so clients may store more than this server can "
+                    + "hold. Lower the setting, or raise the server's -Xmx."
         );
 
     private static long? NumberIn(string answer, string name) =>

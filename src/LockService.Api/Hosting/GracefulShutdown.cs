@@ -1,36 +1,36 @@
-using LockService.Recipes;
 using Microsoft.Extensions.Hosting.Systemd;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Ends the service without failing anybody's request, within 10 s:
+/// Stops the service within 10 s without failing requests:
 /// <list type="number">
-/// <item>readiness fails, and whoever waits, or would have to, is answered 503;</item>
-/// <item>for a moment all other requests are served as ever, until load balancers have noticed; each answer closes its connection;</item>
-/// <item>the server stops listening and finishes the requests in flight;</item>
-/// <item>the ZooKeeper sessions are closed, which removes what this instance left waiting there;</item>
-/// <item>what is left of metrics, traces and logs is sent to their collector.</item>
+/// <item>Readiness fails. Waiting requests, and new requests that would have to wait, get 503.</item>
+/// <item>Other requests are still served for the drain delay, so that load balancers notice. Each response closes its connection.</item>
+/// <item>The server stops listening and finishes the requests in flight.</item>
+/// <item>The ZooKeeper sessions are closed, which removes this instance's waiters from the queues.</item>
+/// <item>The remaining metrics, traces and logs are sent to the collector.</item>
 /// </list>
 /// </summary>
-/// <remarks>If systemd has started the service, it is told that it has started, and that it stops.</remarks>
+/// <remarks>Under systemd it also reports when the service is ready and when it is stopping.</remarks>
 internal sealed class GracefulShutdown(
-    Coordination coordination,
-    ApiOptions options,
+    CoordinationHost store,
+    IOptions<ServerOptions> options,
     TimeProvider clock,
     IHostApplicationLifetime lifetime,
     ISystemdNotifier systemd
 ) : IHostedLifecycleService
 {
-    /// <summary>How long steps 2 and 3 may take together; the rest of the time is for the last two.</summary>
+    /// <summary>The time limit for steps 2 and 3 together.</summary>
     internal static readonly TimeSpan RequestDeadline = TimeSpan.FromSeconds(6);
 
-    /// <summary>How long all steps may take. The last second is for the process to end.</summary>
+    /// <summary>The time limit for all steps. It leaves one second for the process to exit.</summary>
     internal static readonly TimeSpan Deadline = TimeSpan.FromSeconds(9);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        lifetime.ApplicationStopping.Register(coordination.Drain);
+        lifetime.ApplicationStopping.Register(store.Coordination.Drain);
         return Task.CompletedTask;
     }
 
@@ -44,11 +44,14 @@ internal sealed class GracefulShutdown(
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
+        // IHost.StopAsync signals ApplicationStopping only after this method. Step 1 must come before the delay.
+        lifetime.StopApplication();
         systemd.Notify(ServiceState.Stopping);
-        await Task.Delay(options.DrainDelay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var delay = TimeSpan.FromMilliseconds(options.Value.DrainDelayMs);
+        await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => coordination.DisposeAsync().AsTask();
+    public Task StoppedAsync(CancellationToken cancellationToken) => store.DisposeAsync().AsTask();
 }

@@ -4,13 +4,15 @@ using System.Net.Sockets;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The command that asks the instance with the same settings whether it is ready, for containers that have nothing else to ask with.</summary>
+/// <summary>
+/// The <c>health</c> command, which calls the readiness probe of the local instance. It is for container images that have no HTTP client.
+/// </summary>
 internal static class HealthCommand
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Runs what the arguments ask for.</summary>
-    /// <returns>False if they do not begin with the command.</returns>
+    /// <summary>Runs the command if the first argument names it.</summary>
+    /// <returns>False if the arguments are not for this command.</returns>
     /// <exception cref="StartupException">The instance is not ready.</exception>
     internal static async Task<bool> TryRunAsync(string[] args)
     {
@@ -19,7 +21,7 @@ internal static class HealthCommand
             return false;
         }
 
-        // Plain HTTP if there is a choice: a handshake costs more than all else.
+        // Prefer plain HTTP, because a TLS handshake would dominate the cost of the check.
         BindingAddress address = ListenAddresses
             .Read(ServiceDefaults.CreateBuilder(settings).Configuration)
             .DefaultIfEmpty(ListenAddresses.Default)
@@ -32,19 +34,19 @@ internal static class HealthCommand
             return answer.StatusCode == HttpStatusCode.OK
                 ? true
                 : throw new StartupException([
-                    $"{address}/readyz answers {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}",
+                    $"{address}/readyz returned {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}",
                 ]);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
-            throw new StartupException([$"{address}/readyz does not answer: {e.GetBaseException().Message}"]);
+            throw new StartupException([$"{address}/readyz does not respond: {e.GetBaseException().Message}"]);
         }
     }
 
     [SuppressMessage(
         "Security",
         "CA5359",
-        Justification = "It asks this machine and sends no secret. The certificate is for the name by which others call."
+        Justification = "The request goes to this machine and carries no secret. The certificate is issued for the service's public name."
     )]
     private static SocketsHttpHandler HandlerFor(BindingAddress address) =>
         new()
@@ -60,7 +62,9 @@ internal static class HealthCommand
             },
         };
 
-    /// <summary>The server takes every name for the loopback, or for all addresses of the machine.</summary>
+    /// <summary>
+    /// Kestrel binds a host name to the loopback interface or to all interfaces, so the loopback address reaches it in both cases.
+    /// </summary>
     private static EndPoint TargetOf(BindingAddress address) =>
         address.IsUnixPipe ? new UnixDomainSocketEndPoint(address.UnixPipePath)
         : IPAddress.TryParse(address.Host, out IPAddress? ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any)

@@ -1,65 +1,78 @@
 using LockService.Api.Access;
 using Microsoft.AspNetCore.Server.Kestrel;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Has Kestrel serve https with the files that its own settings name, as they are at each handshake. Kestrel itself would notice a new certificate of an endpoint only,
-/// and close all connections for it.
+/// Makes Kestrel reload the certificate files named in its settings, so that each handshake uses the current certificate. Kestrel's own
+/// reload covers only per-endpoint certificates, and closes all of the endpoint's connections.
 /// </summary>
 internal static class HttpsSetup
 {
     /// <summary>
-    /// How long a handshake may take, and wait for others. When an instance has ended, all of its clients come to the next one at the same moment. Those that were cut off
-    /// would only come again, and wait behind the others once more.
+    /// The TLS handshake timeout. It is generous because, when an instance fails, all its clients reconnect to another one at once. Clients
+    /// that timed out would retry and only add to the backlog.
     /// </summary>
     private static readonly TimeSpan s_handshakeTime = TimeSpan.FromSeconds(60);
 
-    internal static void AddHttps(this WebApplicationBuilder builder, AccessOptions access)
-    {
-        IConfigurationSection settings = builder.Configuration.GetSection("Kestrel");
-        IConfigurationSection common = settings.GetSection("Certificates:Default");
-        IConfigurationSection[] endpoints = [.. settings.GetSection("Endpoints").GetChildren()];
-        foreach (CertificateFiles files in FilesIn(builder.Configuration))
-        {
-            builder.Services.AddReloadedFile<ServerCertificate>(
-                files.Path,
-                (file, before, _) => ServerCertificate.Read(file, before, files.KeyPath, files.Password),
-                files.Setting
-            );
-        }
+    internal static void AddHttps(this WebApplicationBuilder builder) =>
+        builder.Services.AddOptions<KestrelServerOptions>().Configure<IConfiguration, IOptions<AccessOptions>, FileReloader>(Configure);
 
-        builder.WebHost.ConfigureKestrel(kestrel =>
+    private static void Configure(
+        KestrelServerOptions kestrel,
+        IConfiguration configuration,
+        IOptions<AccessOptions> access,
+        FileReloader reloader
+    )
+    {
+        IConfigurationSection settings = configuration.GetSection("Kestrel");
+        Dictionary<string, ReloadedFile<ServerCertificate>> certificates = FilesIn(configuration)
+            .ToDictionary(
+                files => files.Setting,
+                files =>
+                    reloader.Watch<ServerCertificate>(files.Path, (bytes, previous) =>
+                        ServerCertificate.Read(bytes, previous, files.KeyPath, files.Password)
+                    )
+            );
+        KestrelConfigurationLoader loader = kestrel.Configure(settings, reloadOnChange: false);
+        kestrel.ConfigureHttpsDefaults(https =>
         {
-            KestrelConfigurationLoader loader = kestrel.Configure(settings, reloadOnChange: false);
-            kestrel.ConfigureHttpsDefaults(https =>
+            https.HandshakeTimeout = s_handshakeTime;
+            Present(settings.GetSection("Certificates:Default"), https);
+            if (access.Value.ClientAuthorityFile is not null)
             {
-                https.HandshakeTimeout = s_handshakeTime;
-                Present(common, https, kestrel.ApplicationServices);
-                if (access.ClientAuthorityFile is not null)
-                {
-                    // Authentication judges the certificate. Were it refused while the connection is made, its owner would not be told why.
-                    https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
-                    https.AllowAnyClientCertificate();
-                }
-            });
-            foreach (IConfigurationSection endpoint in endpoints)
-            {
-                loader.Endpoint(endpoint.Key, one =>
-                {
-                    Present(CertificateOf(endpoint), one.HttpsOptions, kestrel.ApplicationServices);
-                    if (endpoint.GetSection("Sni").Exists())
-                    {
-                        // Kestrel finds the certificate by the name that the client asks for.
-                        one.HttpsOptions.OnAuthenticate = null;
-                    }
-                });
+                // The authentication handler validates the certificate. A failed handshake would give the client no reason.
+                https.ClientCertificateMode = ClientCertificateMode.AllowCertificate;
+                https.AllowAnyClientCertificate();
             }
         });
+        foreach (IConfigurationSection endpoint in settings.GetSection("Endpoints").GetChildren())
+        {
+            loader.Endpoint(endpoint.Key, one =>
+            {
+                Present(CertificateOf(endpoint), one.HttpsOptions);
+                if (endpoint.GetSection("Sni").Exists())
+                {
+                    // Leave the certificate selection to Kestrel's SNI support.
+                    one.HttpsOptions.OnAuthenticate = null;
+                }
+            });
+        }
+
+        // ServerCertificateSelector cannot supply the intermediate certificates, so the certificate context is set per handshake.
+        void Present(IConfigurationSection certificate, HttpsConnectionAdapterOptions https)
+        {
+            if (certificates.TryGetValue(certificate.Path, out ReloadedFile<ServerCertificate>? file))
+            {
+                https.OnAuthenticate = (_, handshake) => handshake.ServerCertificateContext = file.Content.Context;
+            }
+        }
     }
 
-    /// <summary>The certificates of the endpoints, and the one for all others.</summary>
+    /// <summary>Returns the files of each endpoint's certificate and of the default certificate.</summary>
     internal static IEnumerable<CertificateFiles> FilesIn(IConfiguration configuration) =>
         configuration
             .GetSection("Kestrel:Endpoints")
@@ -71,19 +84,10 @@ internal static class HttpsSetup
 
     private static IConfigurationSection CertificateOf(IConfigurationSection endpoint) => endpoint.GetSection("Certificate");
 
-    /// <summary>Relative to the program, as Kestrel has it.</summary>
+    /// <summary>Resolves a path relative to the program's directory, as Kestrel does.</summary>
     private static string? PathIn(IConfigurationSection certificate, string key) =>
         certificate[key] is { Length: > 0 } path ? Path.Combine(AppContext.BaseDirectory, path) : null;
-
-    /// <summary>A selector of certificates would not do: it cannot send those that lead to the authority.</summary>
-    private static void Present(IConfigurationSection certificate, HttpsConnectionAdapterOptions https, IServiceProvider services)
-    {
-        if (services.GetKeyedService<ReloadedFile<ServerCertificate>>(certificate.Path) is { } file)
-        {
-            https.OnAuthenticate = (_, handshake) => handshake.ServerCertificateContext = file.Content.Context;
-        }
-    }
 }
 
-/// <summary>Where a certificate is, and the section of the settings that says so.</summary>
+/// <summary>The files of one certificate, and the configuration section that names them.</summary>
 internal sealed record CertificateFiles(string Setting, string Path, string? KeyPath, string? Password);

@@ -1,16 +1,17 @@
 using System.Net;
+using LockService.Api.Access;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>Where the server will listen, read from the settings from which the framework takes it.</summary>
+/// <summary>Determines the addresses that Kestrel will listen on, from the same settings that Kestrel reads.</summary>
 internal static class ListenAddresses
 {
-    internal const string Default = "http://127.0.0.1:8080";
+    internal const string Default = "http://localhost:8080";
 
-    /// <returns>Nothing if no setting names an address.</returns>
+    /// <returns>An empty array if no address is configured.</returns>
     internal static string[] Read(IConfiguration configuration)
     {
-        // Of these three the server takes the first that there is.
+        // Kestrel uses the first of these three sources that is set: endpoints, URLs, ports.
         string[] endpoints = [.. configuration.GetSection("Kestrel:Endpoints").GetChildren().Select(endpoint => endpoint["Url"] ?? "")];
         string[] urls = Split(configuration["urls"]);
         return endpoints.Length > 0 ? endpoints
@@ -22,7 +23,24 @@ internal static class ListenAddresses
             ];
     }
 
-    internal static bool IsValid(string address)
+    /// <returns>An address that other machines can reach; null if there is none.</returns>
+    internal static string? FindOpen(IConfiguration configuration) => Read(configuration).Where(IsValid).FirstOrDefault(IsOpen);
+
+    /// <summary>Finds malformed addresses, and an address that would expose the service to other machines without authentication.</summary>
+    internal static IEnumerable<string> FindErrors(IConfiguration configuration, AccessOptions access)
+    {
+        foreach (string address in Read(configuration).Where(address => !IsValid(address)))
+        {
+            yield return $"'{address}' is not an address to listen on, such as http://127.0.0.1:8080.";
+        }
+
+        if (access is { IsOn: false, Anonymous: false } && FindOpen(configuration) is { } open)
+        {
+            yield return Unprotected(open);
+        }
+    }
+
+    private static bool IsValid(string address)
     {
         try
         {
@@ -34,7 +52,9 @@ internal static class ListenAddresses
         }
     }
 
-    /// <summary>Whether other machines can reach a valid address. Any name but that of this machine stands for all its interfaces.</summary>
+    /// <summary>
+    /// Whether other machines can reach a valid address. Kestrel binds any host name other than localhost to all interfaces.
+    /// </summary>
     internal static bool IsOpen(string address)
     {
         var parsed = BindingAddress.Parse(address);
@@ -47,10 +67,10 @@ internal static class ListenAddresses
         return !isLocal;
     }
 
-    /// <summary>What is told when a service that asks nobody for a key would listen there.</summary>
-    internal static string Strangers(string address) =>
-        $"Whoever reaches {address} could do everything: the service asks nobody who they are. Set LockService__KeyFile and give callers keys, "
-        + "or listen on 127.0.0.1, or say that this is right by LockService__Anonymous=true.";
+    /// <summary>The error for an address that other machines can reach while authentication is off.</summary>
+    internal static string Unprotected(string address) =>
+        $"Anyone who can reach {address} would have full access, because authentication is not configured. Set LockService__KeyFile and "
+        + "give clients API keys, or listen on 127.0.0.1, or allow it with LockService__Anonymous=true.";
 
     private static string[] Split(string? list) =>
         (list ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -6,10 +6,12 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>Logs for people: a line for each event, with the time, the level and what happened. In a terminal names stand out.</summary>
+/// <summary>
+/// The human-readable log format: one line per event with time, level and message. In a terminal, values are highlighted.
+/// </summary>
 internal sealed partial class LogLines(TimeProvider clock) : ConsoleFormatter(FormatterName)
 {
-    /// <summary>How the framework's settings call it.</summary>
+    /// <summary>The formatter's name in the console logger's options.</summary>
     internal const string FormatterName = "lines";
 
     private const string Dim = "\e[90m";
@@ -45,12 +47,12 @@ internal sealed partial class LogLines(TimeProvider clock) : ConsoleFormatter(Fo
         );
         if (logEntry.Exception is { } exception)
         {
-            // Only mistakes of the service have one, and who is to find them needs all of it.
-            textWriter.WriteLine(Escapes().Replace(exception.ToString(), ""));
+            // Indented, so that a line break in client input quoted by the exception cannot start a forged log entry.
+            textWriter.WriteLine(Escapes().Replace(exception.ToString().ReplaceLineEndings("\n    "), ""));
         }
     }
 
-    /// <summary>The message with its values, of which those stand out that are a single word: names, addresses, numbers.</summary>
+    /// <summary>Formats the message and highlights the values that have no spaces, such as names, addresses and numbers.</summary>
     private static string WithNames(string template, IReadOnlyList<KeyValuePair<string, object?>> values) =>
         Placeholder()
             .Replace(template, match =>
@@ -67,7 +69,9 @@ internal sealed partial class LogLines(TimeProvider clock) : ConsoleFormatter(Fo
                 return text.Contains(' ', StringComparison.Ordinal) ? text : $"{Cyan}{text}{Plain}";
             });
 
-    /// <summary>What callers sent must neither begin a line of its own nor command the terminal.</summary>
+    /// <summary>
+    /// Removes line breaks and control characters, so that client input cannot forge log lines or inject terminal escape sequences.
+    /// </summary>
     private static string Clean(string text) => Escapes().Replace(text.ReplaceLineEndings(" "), "");
 
     [GeneratedRegex(@"\{(?<name>\w+)(?::(?<format>[^{}]*))?\}")]

@@ -2,14 +2,16 @@ using LockService.Api.Access;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The command that makes a key: the first line is for the caller, the second one for the file of principals.</summary>
+/// <summary>
+/// The <c>new-key</c> command. It prints a new API key on the first line, and its entry for the principals file on the second.
+/// </summary>
 internal static class NewKeyCommand
 {
     private const string Command = "new-key";
 
-    /// <summary>Runs what the arguments ask for.</summary>
-    /// <returns>False if they do not begin with the command.</returns>
-    /// <exception cref="StartupException">They do and are wrong.</exception>
+    /// <summary>Runs the command if the first argument names it.</summary>
+    /// <returns>False if the arguments are not for this command.</returns>
+    /// <exception cref="StartupException">The command's arguments are invalid.</exception>
     internal static bool TryRun(string[] args)
     {
         if (args is not [Command, ..])

@@ -4,27 +4,34 @@ using LockService.ZooKeeper;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Warns at start of ZooKeeper servers that can lose what they acknowledged: those before 3.9.4 (ZOOKEEPER-4394, 4409, 4712 and 4925). It asks each by the
-/// word <c>srvr</c>, which servers answer unless they are set not to. Of one that does not answer nothing is said, and nothing waits for it.
+/// Logs a warning at start-up for each ZooKeeper server older than 3.9.4, because those versions can lose acknowledged writes
+/// (ZOOKEEPER-4394, 4409, 4712 and 4925). It sends the <c>srvr</c> command, which is enabled by default. The check runs in the background
+/// and ignores servers that do not respond.
 /// </summary>
-internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvider clock, ILogger<OldZooKeeperWarning> log)
+internal sealed partial class OldZooKeeperWarning(IReadOnlyList<ServerName> servers, TimeProvider clock, ILogger<OldZooKeeperWarning> log)
     : BackgroundService
 {
     internal static readonly Version Safe = new(3, 9, 4);
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Null if the answer to <c>srvr</c> tells none.</summary>
+    /// <summary>The configured servers; none with the embedded store or with TLS, because the check is sent in clear text.</summary>
+    internal static IReadOnlyList<ServerName> ServersToCheck(IServiceProvider services) =>
+        services.GetOptions<StoreOptions>().ZooKeeper is { } servers && !services.GetOptions<ZooKeeperSecurityOptions>().ZooKeeperTls
+            ? ConnectString.Parse(servers).Servers
+            : [];
+
+    /// <summary>Parses the version from a response to <c>srvr</c>, or returns null if it has none.</summary>
     internal static Version? VersionIn(string answer) =>
         ServerVersion().Match(answer) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(options.Coordination.ZooKeeper.Servers.Select(server => CheckAsync(server, stoppingToken)));
+        Task.WhenAll(servers.Select(server => CheckAsync(server, stoppingToken)));
 
     private async Task CheckAsync(ServerName server, CancellationToken stoppingToken)
     {
-        using var patience = new CancellationTokenSource(s_patience, clock);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stoppingToken);
+        using var timeout = new CancellationTokenSource(s_timeout, clock);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stoppingToken);
         try
         {
             if (VersionIn(await FourLetterWord.AskAsync(server, "srvr", tls: null, ends.Token)) is { } version && version < Safe)
@@ -34,7 +41,7 @@ internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvid
         }
         catch (IOException)
         {
-            // Whether ZooKeeper is there is told by those who need it.
+            // The ZooKeeper client reports unreachable servers.
         }
     }
 
@@ -46,7 +53,8 @@ internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvid
         [LoggerMessage(
             1,
             LogLevel.Warning,
-            "ZooKeeper at {Server} is version {Version}. Before 3.9.4 it can lose what it acknowledged when servers fail, and two callers can then hold one lock. See docs/guarantees.md"
+            "ZooKeeper at {Server} is version {Version}. Before 3.9.4 it can lose acknowledged writes when servers fail, and two "
+                + "clients can then hold the same lock. See docs/concepts/guarantees.md"
         )]
         internal static partial void CanLose(ILogger log, ServerName server, Version version);
     }

@@ -6,25 +6,27 @@ using LockService.Api.Access;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>A certificate of the service with its key, and the ones that lead from it to an authority.</summary>
+/// <summary>The server's TLS certificate with its private key and intermediate certificates.</summary>
 internal sealed class ServerCertificate
 {
     private readonly byte[] _digest;
 
     private ServerCertificate(byte[] digest, SslStreamCertificateContext context) => (_digest, Context) = (digest, context);
 
-    /// <summary>What a handshake needs.</summary>
+    /// <summary>The certificate and its chain, in the form that a TLS handshake needs.</summary>
     internal SslStreamCertificateContext Context { get; }
 
-    /// <summary>Reads it as Kestrel does: PEM if there is a file with the key, and PKCS #12 otherwise.</summary>
-    /// <param name="file">The certificates, and for PKCS #12 the key.</param>
-    /// <param name="before">What was read before; it stays if nothing has changed.</param>
-    /// <param name="keyFile">The key; null if it is in the first file.</param>
-    /// <param name="password">The key's; null if it has none.</param>
-    /// <exception cref="FormatException">One of the files is broken, or they do not fit each other, as while they are being replaced.</exception>
+    /// <summary>Loads a certificate as Kestrel does: as PEM if there is a separate key file, and otherwise as PKCS #12.</summary>
+    /// <param name="file">The content of the certificate file.</param>
+    /// <param name="before">The previously loaded certificate, which is returned if the files have not changed.</param>
+    /// <param name="keyFile">The path of the key file, or null if the key is in the certificate file.</param>
+    /// <param name="password">The key's password, or null.</param>
+    /// <exception cref="FormatException">
+    /// A file is invalid, or the key does not match the certificate, which can happen briefly during a rotation.
+    /// </exception>
     internal static ServerCertificate Read(byte[] file, ServerCertificate? before, string? keyFile, string? password)
     {
-        byte[] key = keyFile is null ? [] : ReloadedFile<ServerCertificate>.ReadBytes(keyFile);
+        byte[] key = keyFile is null ? [] : FileReloader.ReadBytes(keyFile);
         byte[] digest = SHA256.HashData([.. file, .. key]);
         if (before is not null && digest.AsSpan().SequenceEqual(before._digest))
         {
@@ -53,7 +55,7 @@ internal sealed class ServerCertificate
         X509Certificate2 own = password is null
             ? X509Certificate2.CreateFromPem(certificates, key)
             : X509Certificate2.CreateFromEncryptedPem(certificates, key, password);
-        // Windows does not serve with a key that was never in a store.
+        // TLS on Windows cannot use an ephemeral key, so re-import the certificate there.
         return SslStreamCertificateContext.Create(
             OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own,
             chain

@@ -1,17 +1,18 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
 using LockService.Api.Problems;
+using LockService.Api.Requests;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Gives a body to the refusals of requests that are so malformed that the server answers them itself, without running any of our
-/// code: a broken request line, <c>%00</c> in a path, headers that are too long. The server announces each as a diagnostic event before
-/// it answers, which is the only place to add to that answer.
+/// Adds a problem details body to the errors that Kestrel returns without running any middleware, such as for a malformed request line,
+/// <c>%00</c> in a path or oversized headers. The diagnostic event that Kestrel raises before such a response is the only hook.
 /// </summary>
-internal sealed class ServerRejections(DiagnosticListener diagnostics)
+internal sealed class ServerRejections(DiagnosticListener diagnostics, IOptions<ServerOptions> options)
     : IHostedService,
         IObserver<KeyValuePair<string, object?>>,
         IDisposable
@@ -38,7 +39,7 @@ internal sealed class ServerRejections(DiagnosticListener diagnostics)
             && features.Get<IConnectionTransportFeature>()?.Transport.Output is { } output
         )
         {
-            _ = AnswerAsync(response, body, output, error);
+            _ = RespondAsync(response, body, output, error);
         }
     }
 
@@ -48,7 +49,7 @@ internal sealed class ServerRejections(DiagnosticListener diagnostics)
 
     public void Dispose() => _subscription?.Dispose();
 
-    private static async Task AnswerAsync(
+    private async Task RespondAsync(
         IHttpResponseFeature response,
         IHttpResponseBodyFeature body,
         PipeWriter output,
@@ -56,14 +57,15 @@ internal sealed class ServerRejections(DiagnosticListener diagnostics)
     )
     {
         ProblemResult problem = ProblemMapper.FromBadRequest(error.StatusCode, error.Message);
-        byte[] json = problem.ToJson(ActivityTraceId.CreateRandom().ToHexString());
+        byte[] json = problem.ToJson(ActivityTraceId.CreateRandom().ToHexString(), options.Value.Prefix);
         response.StatusCode = problem.Kind.Status;
         response.Headers.ContentType = ProblemResult.ContentType;
         response.Headers.ContentLength = json.Length;
         response.Headers.CacheControl = "no-store";
         response.Headers.Connection = "close";
 
-        // The body's writer takes bytes only while a handler runs. Once the head is out, the server adds nothing to it and closes.
+        // The response body accepts writes only while a handler runs. So send the headers, and then write directly to the transport;
+        // Kestrel adds nothing and closes the connection.
         await body.StartAsync();
         await output.WriteAsync(json);
     }

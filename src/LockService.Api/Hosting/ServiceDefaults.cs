@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LockService.Api.Access;
 using LockService.Api.Guards;
-using LockService.Api.Problems;
+using LockService.Api.Requests;
 using LockService.Contracts;
-using LockService.Node;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -13,58 +13,61 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging.Console;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>How the service is put together, one method per line of Program.cs.</summary>
+/// <summary>The host setup that Program.cs calls: configuration defaults, logging, the store, JSON and Kestrel.</summary>
 internal static class ServiceDefaults
 {
     /// <summary>
-    /// Larger bodies cut the connection. Those between this and the limit of the contract are read to their end and thrown away, since
-    /// many clients look for the answer only after they have sent everything, and would see a broken connection instead of the 413.
+    /// Kestrel closes the connection for bodies above this size. Smaller oversized bodies are read and discarded, because many clients read
+    /// the response only after sending everything, and would see a connection reset instead of the 413.
     /// </summary>
     private const long MaxDiscardedBytes = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Of a request's first line, and of its headers. They are in memory several times over, without a key and for each connection. A name of 10 KiB is still refused as
-    /// a name, with a problem that says so.
+    /// The size limit of the request line, and separately of the headers. It is low because unauthenticated connections can hold several
+    /// copies in memory, but high enough that a 10 KiB name still gets a specific validation error.
     /// </summary>
     private const int MaxHeadBytes = 16 * 1024;
 
-    /// <summary>What a connection may have sent without anybody reading it, such as requests behind one that waits. The server's own limit is 1 MiB.</summary>
+    /// <summary>
+    /// The maximum unread input per connection, such as requests pipelined behind a waiting one. Kestrel's default is 1 MiB.
+    /// </summary>
     private const int MaxReadAheadBytes = 64 * 1024;
 
     /// <summary>
-    /// Connections that may wait to be accepted. When an instance has ended, all of its clients come to the next one at the same moment, and those for whom there is no room
-    /// try again after seconds only. Systems allow no more than this by default.
+    /// The listen backlog. When an instance fails, all its clients reconnect to another one at once, and a dropped SYN is retried only
+    /// after a second or more. This is also Linux's default maximum.
     /// </summary>
     private const int MaxArriving = 4096;
 
-    /// <summary>
-    /// Configuration that everything else overrides.
-    /// </summary>
+    /// <summary>Defaults for the framework's settings. Every other configuration source overrides them.</summary>
     private static readonly Dictionary<string, string?> s_defaults = new()
     {
         ["Logging:LogLevel:Default"] = "Information",
         ["Logging:LogLevel:Microsoft.AspNetCore"] = "Warning",
-        // Where it listens is told by the service itself.
+        // ServiceRunner logs the start-up messages.
         ["Logging:LogLevel:Microsoft.Hosting.Lifetime"] = "Warning",
-        // Refusals are logged elsewhere, in one line and not three.
+        // The audit log already has one line for each failed authentication.
         ["Logging:LogLevel:LockService.Api.Access.KeyAuthentication"] = "Warning",
-        // Of traces that no caller has begun, so many are recorded.
+        // StartupException reports start-up failures, without a stack trace.
+        ["Logging:LogLevel:Microsoft.Extensions.Hosting.Internal.Host"] = "None",
+        // The session loss is logged once. The health check service would log an error for every failed probe.
+        ["Logging:LogLevel:Microsoft.Extensions.Diagnostics.HealthChecks"] = "None",
+        // Follow the client's sampling decision; without one, sample 1 % of requests.
         ["OTEL_TRACES_SAMPLER"] = "parentbased_traceidratio",
         ["OTEL_TRACES_SAMPLER_ARG"] = "0.01",
-        // When the service ends it sends what is left, three times. A collector that hangs must not keep it for more than 10 s.
+        // Shutdown flushes three signals in turn, and must finish within 10 s even if the collector hangs.
         ["OTEL_EXPORTER_OTLP_TIMEOUT"] = "2000",
-        // What keeps the service from starting is told once, on standard error.
-        ["Logging:LogLevel:Microsoft.Extensions.Hosting.Internal.Host"] = "None",
     };
 
     /// <summary>
-    /// What the framework logs with the paths or the bytes of requests in it, which have lease ids and keys in them. These are off whatever the settings say.
-    /// The level of the first one also decides whether every request gets an activity, wanted or not.
+    /// The framework logs request paths or raw request bytes in these categories, which can contain lease ids and API keys. They are off
+    /// regardless of configuration. Enabling the first would also create an activity for every request, even without tracing.
     /// </summary>
-    private static readonly string[] s_indiscreet =
+    private static readonly string[] s_sensitiveCategories =
     [
         "Microsoft.AspNetCore.Hosting.Diagnostics",
         "Microsoft.AspNetCore.Routing.Matching.DfaMatcher",
@@ -73,7 +76,7 @@ internal static class ServiceDefaults
 
     internal static WebApplicationBuilder CreateBuilder(string[] args)
     {
-        // appsettings.json lies beside the program, from wherever that is started. Nothing watches it: what may change is in the file of settings.
+        // appsettings.json is read from the program's directory, whatever the working directory is. Only SettingsFile is reloaded.
         var options = new WebApplicationOptions
         {
             Args = ["--hostBuilder:reloadConfigOnChange=false", .. args],
@@ -81,10 +84,15 @@ internal static class ServiceDefaults
         };
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(options);
         ((IConfigurationBuilder)builder.Configuration).Sources.Insert(0, new MemoryConfigurationSource { InitialData = s_defaults });
+        builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddSingleton<FileReloader>();
+
+        // The framework's default depends on the environment. Error responses must be the same in Development and Production.
+        builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = false);
         return builder;
     }
 
-    internal static void AddLogs(this WebApplicationBuilder builder, ApiOptions options)
+    internal static void AddLogs(this WebApplicationBuilder builder)
     {
         builder.Logging.ClearProviders();
         builder.Logging.AddJsonConsole(console =>
@@ -93,55 +101,43 @@ internal static class ServiceDefaults
             console.TimestampFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
         });
         builder.Logging.AddConsoleFormatter<LogLines, ConsoleFormatterOptions>();
-        builder.Services.Configure<ConsoleLoggerOptions>(console =>
-        {
-            console.FormatterName = options.HasJsonLogs ? ConsoleFormatterNames.Json : LogLines.FormatterName;
-            // If nobody takes lines off the output, the service must not wait for that.
-            console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite;
-        });
-        builder.HidePaths<ConsoleLoggerProvider>();
+        builder
+            .Services.AddOptions<ConsoleLoggerOptions>()
+            .Configure<IConfiguration>(
+                (console, configuration) =>
+                {
+                    // Not IOptions<ServerOptions>: logging starts before the settings are validated.
+                    bool isJson = SettingsBinder.Bind(configuration, new ServerOptions()).HasJsonLogs;
+                    console.FormatterName = isJson ? ConsoleFormatterNames.Json : LogLines.FormatterName;
+
+                    // A log collector that stops reading must not block requests.
+                    console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite;
+                }
+            );
+        builder.HideSensitiveLogs<ConsoleLoggerProvider>();
     }
 
-    /// <summary>Keeps what is indiscreet from a receiver of logs.</summary>
-    internal static void HidePaths<TProvider>(this WebApplicationBuilder builder)
+    /// <summary>Keeps the log categories that can contain secrets from a logging provider.</summary>
+    internal static void HideSensitiveLogs<TProvider>(this WebApplicationBuilder builder)
         where TProvider : ILoggerProvider =>
-        // The last rule for a category of this provider counts.
+        // The last rule for a provider and category wins, so these rules override the configuration.
         builder.Services.PostConfigure<LoggerFilterOptions>(filter =>
-            Array.ForEach(s_indiscreet, category =>
-                filter.Rules.Add(new LoggerFilterRule(typeof(TProvider).FullName, category, LogLevel.None, null))
-            )
-        );
+        {
+            foreach (string category in s_sensitiveCategories)
+            {
+                filter.Rules.Add(new LoggerFilterRule(typeof(TProvider).FullName, category, LogLevel.None, null));
+            }
+        });
 
-    internal static void AddCoordination(this WebApplicationBuilder builder, ApiOptions options)
+    internal static void AddCoordination(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton(new CurrentSettings(options));
-        builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<ProblemMapper>();
-        CoordinationOptions coordination = options.Coordination;
-        if (options.Node is { } node)
-        {
-            // Disposed of after the coordination, which needs it and is made later.
-            builder.Services.AddSingleton(services =>
-                EmbeddedStore.Open(node, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<ZooKeeperNode>>())
-            );
-        }
-        else if (coordination.Tls is null)
-        {
-            builder.Services.AddHostedService<OldZooKeeperWarning>();
-        }
-
-        builder.Services.AddSingleton(services => new Coordination(
-            services.GetService<ZooKeeperNode>() is { } inside
-                ? coordination with
-                {
-                    InProcess = inside.Connect,
-                    ZooKeeperMegabytes = (int)(options.Node!.MaxBytes >> 20),
-                }
-                : coordination,
-            services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILoggerFactory>()
-        ));
+        builder.Services.AddSingleton<CoordinationHost>();
+        builder.Services.AddRecipes(services => services.GetRequiredService<CoordinationHost>().Coordination);
+        builder.Services.AddHostedService(services => services.GetRequiredService<CoordinationHost>());
+        builder.Services.AddHostedService(services =>
+            ActivatorUtilities.CreateInstance<OldZooKeeperWarning>(services, OldZooKeeperWarning.ServersToCheck(services))
+        );
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         if (SystemdWatchdog.Timeout is not null)
         {
@@ -168,29 +164,37 @@ internal static class ServiceDefaults
             json.SerializerOptions.RespectNullableAnnotations = true;
         });
 
-    internal static void AddKestrel(this WebApplicationBuilder builder, ApiOptions options)
+    internal static void AddKestrel(this WebApplicationBuilder builder)
     {
-        // Lines end with CR LF. What takes a bare LF for an end and what does not would see different requests in the same bytes.
+        // Build() already configures Kestrel. Validate all settings first, or only the errors in the options it reads would be reported.
+        builder.Services.AddOptions<KestrelServerOptions>().Configure<IStartupValidator>((_, settings) => settings.Validate());
+
+        // Require CR LF line endings. A proxy that treats a bare LF differently would allow request smuggling.
         AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
         builder.WebHost.UseKestrelHttpsConfiguration();
-        builder.AddHttps(options.Access);
+        builder.AddHttps();
         builder.Services.AddHostedService<ServerRejections>();
         if (ListenAddresses.Read(builder.Configuration).Length == 0)
         {
             builder.WebHost.UseUrls(ListenAddresses.Default);
         }
 
-        bool strangersMayDoAll = !options.Access.IsOn && !options.Access.Anonymous;
-        builder.WebHost.UseSockets(sockets =>
-        {
-            sockets.MaxReadBufferSize = MaxReadAheadBytes;
-            sockets.Backlog = MaxArriving;
-            sockets.CreateBoundListenSocket = address => Bind(address, onlyLoopback: strangersMayDoAll);
-        });
+        builder
+            .Services.AddOptions<SocketTransportOptions>()
+            .Configure<IOptions<AccessOptions>>(
+                (sockets, access) =>
+                {
+                    sockets.MaxReadBufferSize = MaxReadAheadBytes;
+                    sockets.Backlog = MaxArriving;
+                    sockets.CreateBoundListenSocket = address =>
+                        Bind(address, onlyLoopback: access.Value is { IsOn: false, Anonymous: false });
+                }
+            );
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
+            ServerOptions options = kestrel.ApplicationServices.GetOptions<ServerOptions>();
             kestrel.AddServerHeader = false;
-            // The server's own limit would cut everybody alike.
+            // Kestrel's own connection limit would also reject health probes and renewals.
             var admission = new ConnectionAdmission(
                 options.MaxConnections,
                 kestrel.ApplicationServices.GetRequiredService<TimeProvider>(),
@@ -205,24 +209,26 @@ internal static class ServiceDefaults
             limits.MaxRequestBodySize = MaxDiscardedBytes;
             limits.MaxRequestLineSize = MaxHeadBytes;
             limits.MaxRequestHeadersTotalSize = MaxHeadBytes;
-            // Sockets it counts apart from the others.
+            // Kestrel counts WebSockets separately from other connections.
             limits.MaxConcurrentUpgradedConnections = options.MaxConnections;
             limits.Http2.InitialConnectionWindowSize = 2 * MaxReadAheadBytes;
             limits.Http2.InitialStreamWindowSize = 2 * MaxReadAheadBytes;
             limits.RequestHeadersTimeout = TimeSpan.FromSeconds(30);
             limits.KeepAliveTimeout = ConnectionAdmission.IdleTime;
-            // Gateways that speak HTTP/2 close what is idle, and count only its own messages.
+            // HTTP/2 gateways close idle connections, and TCP keep-alive does not count as activity for them.
             limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
             limits.MinRequestBodyDataRate = new MinDataRate(bytesPerSecond: 240, gracePeriod: TimeSpan.FromSeconds(5));
-            // Longer answers have a deadline of their own.
+            // This covers small responses. Large responses have their own deadline.
             limits.MinResponseDataRate = new MinDataRate(
-                UnreadAnswers.LongBytes / UnreadAnswers.ReadingTime.TotalSeconds,
+                UnreadResponses.LongBytes / UnreadResponses.ReadingTime.TotalSeconds,
                 gracePeriod: TimeSpan.FromSeconds(5)
             );
         });
     }
 
-    /// <summary>Called for every address of the server, whatever setting it comes from. Nobody can connect before it returns.</summary>
+    /// <summary>
+    /// Binds a listen socket, and checks the actual address whatever setting it came from. No client can connect before this returns.
+    /// </summary>
     private static Socket Bind(EndPoint address, bool onlyLoopback)
     {
         Socket socket;
@@ -243,6 +249,6 @@ internal static class ServiceDefaults
         }
 
         socket.Dispose();
-        throw new StartupException([ListenAddresses.Strangers($"{bound}")]);
+        throw new StartupException([ListenAddresses.Unprotected($"{bound}")]);
     }
 }

@@ -1,43 +1,48 @@
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Hosting;
 
-/// <summary>The service cannot start, for reasons that its operator can mend: one line each, and no stack trace.</summary>
-internal sealed class StartupException(IReadOnlyList<string> mistakes) : Exception(string.Join(Environment.NewLine, mistakes))
+/// <summary>The service cannot start, for reasons that the operator can fix. Each is printed as one line, without a stack trace.</summary>
+internal sealed class StartupException(IReadOnlyList<string> errors) : Exception(string.Join(Environment.NewLine, errors))
 {
-    internal IReadOnlyList<string> Mistakes { get; } = mistakes;
+    internal IReadOnlyList<string> Errors { get; } = errors;
 
-    /// <summary>Sorts what building and starting throw.</summary>
-    /// <returns>Null for what is no mistake of the operator, but a defect.</returns>
+    /// <summary>Translates an exception from building or starting the host.</summary>
+    /// <returns>Null if the exception indicates a bug rather than a configuration error.</returns>
     internal static StartupException? From(Exception exception) =>
         exception switch
         {
             StartupException e => e,
+            OptionsValidationException e => new([.. e.Failures]),
+            AggregateException e when e.InnerExceptions.All(inner => From(inner) is not null) => new([
+                .. e.InnerExceptions.SelectMany(inner => From(inner)!.Errors),
+            ]),
             InvalidDataException e => new([e.InnerException is null ? e.Message : $"{e.Message} {e.GetBaseException().Message}"]),
             IOException { InnerException: AddressInUseException } e => new([
-                $"{e.Message} Stop what listens there, or set another address, such as ASPNETCORE_URLS=http://127.0.0.1:8081.",
+                $"{e.Message} Stop the process that uses it, or set another address, such as ASPNETCORE_URLS=http://localhost:8081.",
             ]),
             FormatException e => new([e.Message]),
             IOException or UnauthorizedAccessException => new([exception.Message]),
             SocketException e => new([$"The service cannot listen: {e.Message}."]),
             InvalidOperationException e when e.Message.Contains("No server certificate was specified", StringComparison.Ordinal) => new([
-                "https needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath, as docs/security.md tells.",
+                "https needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath, as described in docs/operations/security.md.",
             ]),
             InvalidOperationException e => new([e.Message]),
             _ => null,
         };
 
-    /// <summary>Tells the operator.</summary>
+    /// <summary>Prints the errors to standard error.</summary>
     /// <returns>The process's exit code.</returns>
     internal int Report()
     {
-        // Whoever runs a container can set variables only, which have no colon.
+        // Containers are configured with environment variables, whose names cannot contain a colon.
         string separator = Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true" ? "__" : ":";
-        foreach (string mistake in Mistakes)
+        foreach (string error in Errors)
         {
             Console.Error.WriteLine(
-                $"lockservice: {mistake.ReplaceLineEndings(" ").Replace($"{ApiOptions.Section}:", $"{ApiOptions.Section}{separator}", StringComparison.Ordinal)}"
+                $"lockservice: {error.ReplaceLineEndings(" ").Replace($"{Setting.Section}:", $"{Setting.Section}{separator}", StringComparison.Ordinal)}"
             );
         }
 

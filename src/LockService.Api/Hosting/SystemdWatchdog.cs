@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting.Systemd;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// Pings the watchdog of systemd from the threads that serve requests, so that a process that hangs is started again. Like <c>/livez</c> it says nothing of
-/// ZooKeeper, which a restart would not bring back.
+/// Pings systemd's watchdog from the thread pool, so that a hung process is restarted. Like <c>/livez</c>, it does not check ZooKeeper,
+/// because a restart would not bring ZooKeeper back.
 /// </summary>
 internal sealed class SystemdWatchdog(ISystemdNotifier systemd, TimeProvider clock) : BackgroundService
 {

@@ -3,109 +3,120 @@ using LockService.Api.Locks;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Leases;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Leases;
 
-/// <summary>Leases of all kinds, for their holders: many renewed or released at once, or one looked up.</summary>
+/// <summary>The endpoints that work on leases of any kind: batch renewal, batch release, lookup and events.</summary>
 internal static class LeaseEndpoints
 {
     public static void MapLeases(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder leases = routes
             .MapGroup("/v1/leases")
-            .WithTag("Leases", "Leases of all kinds, for their holders.")
+            .WithTag("Leases", "Renew, release, inspect and watch leases of any kind.")
             .WithMetadata(LeaseExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);
-        leases.MapPost("/renew", RenewAsync).WithName("renewLeases").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        leases.MapGet("/broken", ListenToBrokenAsync).WithName("listenToBrokenLeases").WithProblems(ProblemKind.TooManyWaiters);
-        leases.MapRead($"/{{{LeaseIdInPath.Parameter}}}", GetAsync).WithName("getLease");
+        leases
+            .MapPost("/renew", RenewAsync)
+            .WithName("renewLeases")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
+        leases
+            .MapPost("/release", ReleaseAsync)
+            .WithName("releaseLeases")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
+        leases.MapGet("/revoked", ListenToRevokedAsync).WithName("listenToRevokedLeases").WithProblems(ProblemKind.TooManyWaiters);
+        leases.MapMethods($"/{{{LeaseIdInPath.Parameter}}}", Methods.GetAndHead, GetAsync).WithName("getLease");
         leases
             .MapGet($"/{{{LeaseIdInPath.Parameter}}}/events", ListenAsync)
             .WithName("listenToLease")
             .WithProblems(ProblemKind.TooManyWaiters);
     }
 
-    /// <summary>Renew many leases at once</summary>
+    /// <summary>Renew several leases</summary>
     /// <remarks>
-    /// The heartbeat of a process: up to 1,000 leases of any kinds in one request, and few transactions. Each now lasts its TTL, or `ttlMs` from now on,
-    /// counted from the sending of this request. Those that have ended are returned as `lost`, and the answer is 200 all the same. They are renewed in parts:
-    /// 503 if none was, 504 if some may have been; just send the request again.
+    /// Renews up to 1,000 leases of any kind except message leases, so that a process needs only one heartbeat. Each TTL restarts from when
+    /// you sent this request; send `ttlMs` to change it. Leases that have ended are listed in `lost`, and the status is still 200. The
+    /// request is not atomic: 503 means that no lease was renewed, and 504 that some may have been. It is safe to retry.
     /// </remarks>
-    private static async Task<Answer<RenewLeasesReply>> RenewAsync(
+    private static async Task<OkJson<RenewLeasesReply>> RenewAsync(
         NamelessCommand<RenewLeasesRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        ManyLeases manyLeases,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        RenewedLeases leases = await coordination.Leases.RenewAsync(command.Body.LeaseIds, ttl, command.Key, cancellation);
-        return JsonAnswer.Ok(leases.ToReply());
+        RenewedLeases leases = await manyLeases.RenewAsync(command.Body.LeaseIds, ttl, command.Key, cancellationToken);
+        return JsonResults.Ok(leases.ToReply());
     }
 
-    /// <summary>Release many leases at once</summary>
+    /// <summary>Release several leases</summary>
     /// <remarks>
-    /// Up to 1,000 leases of any kinds. Those that had ended before are returned as `lost`. They are released in parts: 503 if none was, 504 if some may have
-    /// been. Sending the request again is safe; `lost` then has what the first one released.
+    /// Releases up to 1,000 leases of any kind except message leases. Leases that had already ended are listed in `lost`. The request is
+    /// not atomic: 503 means that no lease was released, and 504 that some may have been. It is safe to retry; leases that the first
+    /// attempt released are then listed in `lost`.
     /// </remarks>
-    private static async Task<Answer<ReleaseLeasesReply>> ReleaseAsync(
-        NamelessCommand<ReleaseLeasesRequest> command,
-        Coordination coordination
-    )
+    private static async Task<OkJson<ReleaseLeasesReply>> ReleaseAsync(NamelessCommand<ReleaseLeasesRequest> command, ManyLeases manyLeases)
     {
-        ReleasedLeases leases = await coordination.Leases.ReleaseAsync(command.Body.LeaseIds, command.Key);
-        return JsonAnswer.Ok(new ReleaseLeasesReply(leases.Released, leases.Lost));
+        ReleasedLeases leases = await manyLeases.ReleaseAsync(command.Body.LeaseIds, command.Key);
+        return JsonResults.Ok(new ReleaseLeasesReply(leases.Released, leases.Lost));
     }
 
-    /// <summary>Follow the leases that are force-released</summary>
+    /// <summary>Watch for revoked leases</summary>
     /// <remarks>
-    /// Server-sent events: `broken`, with the fencing token of the lease, whoever has it. One stream is enough for all that a program holds: when one of its own
-    /// tokens comes, it renews that lease, and is told whether it is lost. The first event is `resync`, and so is whichever comes where some may be missing: renew all.
+    /// Streams a `revoked` server-sent event with the fencing token of each lease that is force-released, for all clients. One stream
+    /// covers all the leases of a process: if an event has one of your tokens, renew that lease to check whether you lost it. A `resync`
+    /// event is sent first, and again whenever events may have been missed; renew all your leases when you receive it.
     /// </remarks>
-    private static async Task<EventStream> ListenToBrokenAsync(
+    private static async Task<EventStream> ListenToRevokedAsync(
         LastEventId last,
-        Coordination coordination,
+        ManyLeases manyLeases,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        // A token tells nothing of what it was for. So it is for everybody who can hold something.
+        // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
         AccessCheck.Readable(context, HotResource.Kinds);
-        Subscription<BrokenLease> events = await coordination.Leases.ListenToBrokenAsync(last.Value, cancellation);
+        Subscription<RevokedLease> events = await manyLeases.ListenToRevokedAsync(last.Value, cancellationToken);
         return events.ToStream();
     }
 
-    /// <summary>Look up a lease</summary>
+    /// <summary>Get a lease</summary>
     /// <remarks>
-    /// Linearizable. What is left of the lease is about right; to be sure of it, renew. The lease id is a secret: a proxy that logs paths logs it. Leases on
-    /// messages of queues are not known here: to `extend` one tells whether it lasts.
+    /// The read is linearizable, but `remainingMs` is approximate; renew the lease to be sure how long it lasts. The lease id is a secret,
+    /// and a proxy that logs paths will log it. Leases on queue messages cannot be looked up here; use `extend` to check them.
     /// </remarks>
-    private static async Task<Results<Answer<LeaseStateReply>, LeaseLost>> GetAsync(
+    private static async Task<Results<OkJson<LeaseStateReply>, LeaseLost>> GetAsync(
         LeaseIdInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
+        LockRecipe locks,
+        CancellationToken cancellationToken
     )
     {
-        LeaseState? lease = await coordination.Locks.GetLeaseAsync(path.LeaseId, cancellation);
-        return lease is null ? new LeaseLost() : JsonAnswer.Ok(lease.ToReply());
+        LeaseState? lease = await locks.GetLeaseAsync(path.LeaseId, cancellationToken);
+        return lease is null ? new LeaseLost() : JsonResults.Ok(lease.ToReply());
     }
 
-    /// <summary>Follow a lease to its end</summary>
+    /// <summary>Watch a lease</summary>
     /// <remarks>
-    /// Server-sent events for the holder: `expiring-soon`, again after every renewal, and then `released`, `expired` or `broken`, which ends the
-    /// stream; it does not end before the lease does. A holder that hears nothing must still count its lease itself.
+    /// Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`,
+    /// which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
     /// </remarks>
     private static async Task<Results<EventStream, LeaseLost>> ListenAsync(
         LeaseIdInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
+        LockRecipe locks,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<LockEvent>? events = await coordination.Locks.ListenToLeaseAsync(path.LeaseId, cancellation);
+        Subscription<LockEvent>? events = await locks.ListenToLeaseAsync(path.LeaseId, cancellationToken);
         return events is null ? new LeaseLost() : events.ToStream();
     }
 }

@@ -2,30 +2,29 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Leases;
 
-/// <summary>The document's examples about leases.</summary>
+/// <summary>OpenAPI examples for the lease endpoints.</summary>
 internal static class LeaseExamples
 {
     internal static readonly Examples All = new("report")
     {
         Requests = new Dictionary<string, string>
         {
-            ["renewLeases"] =
-                $$"""{ "leaseIds": ["{{Examples.Lease}}AAAAAC.scheduler", "{{Examples.Lease}}AAAAAA.report"], "ttlMs": 30000 }""",
-            ["releaseLeases"] = $$"""{ "leaseIds": ["{{Examples.Lease}}AAAAAC.scheduler", "{{Examples.Lease}}AAAAAA.report"] }""",
+            ["renewLeases"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "ttlMs": 600000 }""",
+            ["releaseLeases"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"] }""",
         },
         Replies = new Dictionary<string, string>
         {
             ["renewLeases"] = $$"""
-                { "renewed": [{ "leaseId": "{{Examples.Lease}}AAAAAC.scheduler", "ttlMs": 30000, "expiresAt": "2026-01-31T09:15:30.000Z" }],
+                { "renewed": [{ "leaseId": "{{Examples.Lease}}AAAAAC.scheduler", "ttlMs": 600000, "expiresAt": "2026-01-31T09:25:00.000Z" }],
                   "lost": ["{{Examples.Lease}}AAAAAA.report"] }
                 """,
             ["releaseLeases"] = $$"""{ "released": 1, "lost": ["{{Examples.Lease}}AAAAAA.report"] }""",
             ["getLease"] = """
                 { "kind": "lock", "names": ["report"], "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "remainingMs": 21500,
-                  "ttlMs": 30000, "acquiredAt": "2026-01-31T09:15:00.000Z", "metadata": { "job": "42" } }
+                  "ttlMs": 600000, "acquiredAt": "2026-01-31T09:15:00.000Z", "metadata": { "job": "42" } }
                 """,
-            ["listenToBrokenLeases"] = """
-                event: broken
+            ["listenToRevokedLeases"] = """
+                event: revoked
                 id: 5f0c1a7e90b2-19
                 data: {"fencingToken":4294967338}
 

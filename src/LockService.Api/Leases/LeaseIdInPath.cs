@@ -3,13 +3,14 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Leases;
 
-/// <summary>The lease id from the path. Whatever is at most as long as one is looked for, so that strangers learn nothing of their form.</summary>
+/// <summary>
+/// The lease id in the path. Any string within the length limit is looked up, so that error messages reveal nothing about the id's format.
+/// </summary>
 internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParameterMetadataProvider
 {
     internal const string Parameter = LoggedPath.Secret;
@@ -18,33 +19,26 @@ internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParamet
     {
         var errors = new RequestErrors();
         var leaseId = (string)context.Request.RouteValues[Parameter]!;
-        errors.RequireLeaseId(Parameter, leaseId);
-        if (!errors.None)
+        if (!errors.Validate(Parameter, leaseId, StringFormats.LeaseId))
         {
             throw new ProblemException(new InvalidRequest(errors));
         }
 
-        AccessCheck.Require(context, errors);
+        AccessCheck.Require(context, new RequestedResources { LeaseIds = { leaseId } });
         return new(new LeaseIdInPath(leaseId));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var schema = new OpenApiSchema
-        {
-            Type = JsonSchemaType.String,
-            MinLength = 1,
-            MaxLength = LeaseIds.MaxLength,
-            Pattern = LeaseIds.Pattern,
-        };
+        OpenApiSchema schema = StringFormats.LeaseId.ToSchema();
         builder.Metadata.Add(
-            new ParameterMetadata(ParameterLocation.Path, Parameter, "The secret from the answer to acquire.", schema)
+            new ParameterMetadata(ParameterLocation.Path, Parameter, "The lease id that was returned when the lease was granted.", schema)
             {
-                Example = Examples.Lease,
+                Example = Examples.LeasePlaceholder,
             }
         );
     }
 
-    /// <summary>Hides the secret.</summary>
+    /// <summary>Keeps the lease id out of logs.</summary>
     public override string ToString() => "a lease";
 }

@@ -1,11 +1,14 @@
 using System.Text.Json;
 using LockService.Api.Locks;
 using LockService.Contracts;
+using LockService.Contracts.Leases;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Locks;
 
 namespace LockService.Api.Leases;
 
-/// <summary>Leases, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps the recipes' lease types to the API's response types.</summary>
 internal static class LeaseTranslation
 {
     internal static RenewLeasesReply ToReply(this RenewedLeases leases) =>
@@ -14,8 +17,8 @@ internal static class LeaseTranslation
             leases.Lost
         );
 
-    internal static EventStream ToStream(this Subscription<BrokenLease> events) =>
-        new(events, async (most, cancellation) => [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<RevokedLease> events) =>
+        new(events, async (most, cancellationToken) => [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]);
 
     internal static LeaseStateReply ToReply(this LeaseState lease) =>
         new(
@@ -35,10 +38,10 @@ internal static class LeaseTranslation
             lease.PoolMembers
         );
 
-    private static SentEvent ToSent(BrokenLease one) =>
+    private static SentEvent ToSent(RevokedLease one) =>
         new(
-            one.IsResync ? "resync" : "broken",
+            one.IsResync ? "resync" : "revoked",
             one.Id,
-            JsonSerializer.SerializeToUtf8Bytes(new BrokenLeaseReply(one.FencingToken), ContractJson.Of<BrokenLeaseReply>())
+            JsonSerializer.SerializeToUtf8Bytes(new RevokedLeaseReply(one.FencingToken), ContractJson.Of<RevokedLeaseReply>())
         );
 }

@@ -3,30 +3,38 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Locks;
 
-/// <summary>Leased locks with fencing tokens.</summary>
+/// <summary>The endpoints for locks: leases with fencing tokens.</summary>
 internal static class LockEndpoints
 {
     public static void MapLocks(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder locks = routes
             .MapGroup("/v1/locks")
-            .WithTag("Locks", "Leased locks with fencing tokens, single ones and several at once.")
+            .WithTag("Locks", "Distributed locks with leases and fencing tokens.")
             .WithMetadata(LockExamples.All)
             .WithStoreProblems()
             .WithPermission("locks");
-        locks.MapRead("", ListAsync).WithName("listLocks");
+        locks.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listLocks");
         locks
             .MapPost("/{name}/acquire", AcquireAsync)
             .WithName("acquireLock")
             .WithCommandProblems()
             .WithProblems(ProblemKind.TooManyWaiters)
             .TakingIdempotencyKeys();
-        locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        locks
+            .MapPost("/{name}/renew", RenewAsync)
+            .WithName("renewLock")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
         locks
             .MapPost("/{name}/convert", ConvertAsync)
             .WithName("convertLock")
@@ -38,13 +46,13 @@ internal static class LockEndpoints
             .WithName("releaseLock")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
+            .BypassingConnectionLimits();
         locks
             .MapPost("/{name}/verify", VerifyAsync)
             .WithName("verifyLock")
             .WithPermission("locks", Verb.Read)
             .WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
-        locks.MapRead("/{name}", GetAsync).WithName("getLock");
+        locks.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getLock");
         locks
             .MapDelete("/{name}", ForceReleaseAsync)
             .WithName("forceReleaseLock")
@@ -57,56 +65,55 @@ internal static class LockEndpoints
             .WithMetadata(LockExamples.All)
             .WithStoreProblems()
             .WithPermission("locks")
-            .MapRead("", GetWaitsAsync)
+            .MapMethods("", Methods.GetAndHead, GetWaitsAsync)
             .WithName("getWaits");
     }
 
-    /// <summary>List held locks</summary>
+    /// <summary>List locks</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix` and are held. `next` is what to give as `after` for the next page, null on
-    /// the last one. A lock held throughout the request is listed; one that comes or goes meanwhile may be missing.
+    /// Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose
+    /// names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during
+    /// the request may be missing.
     /// </remarks>
-    private static async Task<Answer<LockListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    private static async Task<OkJson<LockListReply>> ListAsync(PageQuery query, LockRecipe locks, CancellationToken cancellationToken)
     {
         Page<LockState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Locks.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => locks.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(page.ToReply());
+        return JsonResults.Ok(page.ToReply());
     }
 
-    /// <summary>See who waits for whom</summary>
+    /// <summary>Get the wait-for graph and deadlocks</summary>
     /// <remarks>
-    /// Over all locks that you may read, and all instances. Owners who wait for each other are in `deadlocks`; they go on when one of them gives up, or its lease
-    /// ends. Owners are told apart by their names.
+    /// Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles. A
+    /// deadlock lasts until one of its owners stops waiting, releases a lock or loses its lease. Owners are identified by the `owner`
+    /// field, so give each process a unique one.
     /// </remarks>
-    private static async Task<Answer<WaitsReply>> GetWaitsAsync(
-        HttpContext context,
-        Coordination coordination,
-        CancellationToken cancellation
-    )
+    private static async Task<OkJson<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {
-        WaitGraph graph = await coordination.Locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellation);
-        return JsonAnswer.Ok(graph.ToReply());
+        WaitGraph graph = await locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellationToken);
+        return JsonResults.Ok(graph.ToReply());
     }
 
     /// <summary>Acquire a lock</summary>
     /// <remarks>
-    /// Grants a lease on the lock, at once if it is free, or in its turn within `waitMs`: the highest `priority` first, and first come, first served within each. The lease is yours until `ttlMs` after you sent
-    /// this request, plus `waitedMs` of the answer; renew it before. Hand `fencingToken` to whatever the lock protects, so that it can refuse
-    /// a holder that overslept. Disconnecting ends the wait.
+    /// Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are
+    /// served by `priority`, then in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted
+    /// from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a
+    /// client that stalled and lost its lease.
     /// </remarks>
-    private static async Task<Results<Answer<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
+    private static async Task<Results<OkJson<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
         Command<AcquireRequest> command,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        AcquireResult result = await coordination.Locks.AcquireAsync(command.Name, ToOptions(command, context), cancellation);
+        AcquireResult result = await locks.AcquireAsync(command.Name, ToOptions(command, context), cancellationToken);
         return result switch
         {
-            AcquireResult.Granted(var grant) => JsonAnswer.Ok(grant.ToReply()),
+            AcquireResult.Granted(var grant) => JsonResults.Ok(grant.ToReply()),
             AcquireResult.Held held => new LockHeld(held),
             AcquireResult.Ended => new LeaseLost(),
             AcquireResult.OtherMode(var mode) => throw new ProblemException(OtherMode(mode)),
@@ -114,30 +121,35 @@ internal static class LockEndpoints
         };
     }
 
-    /// <summary>Renew a lease</summary>
-    /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
-    private static async Task<Results<Answer<LeaseReply>, LeaseLost>> RenewAsync(
+    /// <summary>Renew a lock</summary>
+    /// <remarks>
+    /// Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.
+    /// If the lease has a `maxHoldMs`, renewals do not extend it beyond that time. Fails with `lease-lost` if the lease has already ended.
+    /// </remarks>
+    private static async Task<Results<OkJson<LeaseReply>, LeaseLost>> RenewAsync(
         Command<RenewRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        LockRecipe locks,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await coordination.Locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation);
-        return grant is null ? new LeaseLost() : JsonAnswer.Ok(grant.ToReply());
+        LockGrant? grant = await locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        return grant is null ? new LeaseLost() : JsonResults.Ok(grant.ToReply());
     }
 
-    /// <summary>Share a lock that you hold, or have it alone</summary>
+    /// <summary>Upgrade or downgrade a lock</summary>
     /// <remarks>
-    /// From exclusive to shared it is done at once, and nobody has the lock in between; who waits right behind to share it gets it, too. From shared to exclusive
-    /// you wait for the other holders, before all others who wait. If the time is over, or another holder wants the same, you go on sharing the lock. The lease stays
-    /// the same and is renewed, counted from the sending of this request, plus `waitedMs`. `fencingToken` is a new one. A lock that has this mode already keeps its token.
+    /// Changes the mode of a lock that you hold, without releasing it. A downgrade to `shared` is immediate and also admits the shared
+    /// waiters at the front of the queue. An upgrade to `exclusive` waits up to `waitMs` for the other holders, ahead of all other waiters.
+    /// If it times out, or another holder is already upgrading, you keep your shared lock. On success the lease keeps its id, is renewed
+    /// (count `waitedMs` + `ttlMs` from when you sent this request) and gets a new `fencingToken`. If the lock already has the requested
+    /// mode, the token does not change.
     /// </remarks>
-    private static async Task<Results<Answer<LeaseReply>, LockHeld, ConversionConflict, LeaseLost>> ConvertAsync(
+    private static async Task<Results<OkJson<LeaseReply>, LockHeld, ConversionConflict, LeaseLost>> ConvertAsync(
         Command<ConvertRequest> command,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new AcquireOptions
@@ -150,9 +162,9 @@ internal static class LockEndpoints
             Liveness = context.Features.Get<CallerLiveness>(),
             MayRead = AccessCheck.Readable(context, "locks"),
         };
-        return await coordination.Locks.ConvertAsync(command.Name, options, cancellation) switch
+        return await locks.ConvertAsync(command.Name, options, cancellationToken) switch
         {
-            AcquireResult.Granted(var grant) => JsonAnswer.Ok(grant.ToReply()),
+            AcquireResult.Granted(var grant) => JsonResults.Ok(grant.ToReply()),
             AcquireResult.Held held => new LockHeld(held),
             AcquireResult.ConversionConflict => new ConversionConflict(),
             _ => new LeaseLost(),
@@ -160,49 +172,54 @@ internal static class LockEndpoints
     }
 
     /// <summary>Release a lock</summary>
-    /// <remarks>Ends the lease; the next waiter gets the lock at once, or when `minHoldMs` is over.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, Coordination coordination) =>
-        await coordination.Locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key, command.Body.Reopen)
+    /// <remarks>
+    /// Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. Fails with `lease-lost` if
+    /// the lease has already ended.
+    /// </remarks>
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>
+        await locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key, command.Body.Reopen)
             ? TypedResults.NoContent()
             : new LeaseLost();
 
-    /// <summary>Verify a holder</summary>
+    /// <summary>Verify a lock's holder</summary>
     /// <remarks>
-    /// Linearizable: whether the token, or the lease, is that of a holder of this lock now. For resources that cannot remember the highest
-    /// token themselves; what was valid a moment ago need not be any more. Holders that share a lock and were granted it in one transaction have the
-    /// same token, which is valid for as long as one of them holds the lock: to tell them apart, verify the lease.
+    /// Checks whether a fencing token or lease id belongs to a current holder of the lock. Use it for resources that cannot track the
+    /// highest token themselves. The read is linearizable, but the lease can end right after the check. Shared holders that were granted
+    /// the lock together have the same token, which is valid while any of them holds the lock; verify the lease id to tell them apart.
     /// </remarks>
-    private static async Task<Answer<VerifyReply>> VerifyAsync(
+    private static async Task<OkJson<VerifyReply>> VerifyAsync(
         Command<VerifyRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        LockRecipe locks,
+        CancellationToken cancellationToken
     )
     {
         bool valid = command.Body.LeaseId is { } leaseId
-            ? await coordination.Locks.VerifyAsync(command.Name, leaseId, cancellation)
-            : await coordination.Locks.VerifyAsync(command.Name, command.Body.FencingToken!.Value, cancellation);
-        return JsonAnswer.Ok(new VerifyReply(valid));
+            ? await locks.VerifyAsync(command.Name, leaseId, cancellationToken)
+            : await locks.VerifyAsync(command.Name, command.Body.FencingToken!.Value, cancellationToken);
+        return JsonResults.Ok(new VerifyReply(valid));
     }
 
-    /// <summary>See who holds a lock and who waits</summary>
-    /// <remarks>Linearizable. A lock that nobody holds is answered as well, with `held: false`: locks need no creation.</remarks>
-    private static async Task<Answer<LockReply>> GetAsync(NameInPath path, Coordination coordination, CancellationToken cancellation)
+    /// <summary>Get a lock's holders and waiters</summary>
+    /// <remarks>
+    /// The read is linearizable. Locks do not need to be created, so an unknown name returns `held: false` rather than 404.
+    /// </remarks>
+    private static async Task<OkJson<LockReply>> GetAsync(NameInPath path, LockRecipe locks, CancellationToken cancellationToken)
     {
-        LockState state = await coordination.Locks.GetAsync(path.Name, cancellation);
-        return JsonAnswer.Ok(state.ToReply());
+        LockState state = await locks.GetAsync(path.Name, cancellationToken);
+        return JsonResults.Ok(state.ToReply());
     }
 
     /// <summary>Force-release a lock</summary>
     /// <remarks>
-    /// Ends the leases of all present holders at once, whoever they are, and opens a lock that is closed; they learn it as `lease-lost`. Waiters
-    /// stay, and the next one gets the lock, after the lease's own `lockDelayMs` if it has one. Also answered with 204 if nobody held it. Who
-    /// did it, and why, is logged.
+    /// Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get
+    /// `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's
+    /// `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
     /// </remarks>
     private static async Task<NoContent> ForceReleaseAsync(
         NameInPath path,
         ReasonInQuery reason,
         KeyInHeader key,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context
     )
     {
@@ -212,25 +229,25 @@ internal static class LockEndpoints
             Reason = reason.Reason,
             Key = key.Request,
         };
-        await coordination.Locks.ForceReleaseAsync(path.Name, options);
+        await locks.ForceReleaseAsync(path.Name, options);
         return TypedResults.NoContent();
     }
 
-    /// <summary>Follow a lock</summary>
+    /// <summary>Watch a lock</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync`
-    /// with the state of the lock, and so is whichever comes where some may be missing. The stream does not end before its reader disconnects. With the
-    /// `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. For information: an event comes a moment after
-    /// what it tells.
+    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you
+    /// disconnect. A `resync` event with the lock's full state is sent first, and again whenever events may have been missed. Send
+    /// `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the
+    /// change, so do not rely on them for mutual exclusion.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        LockRecipe locks,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<LockEvent> events = await coordination.Locks.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<LockEvent> events = await locks.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 
@@ -256,7 +273,7 @@ internal static class LockEndpoints
     private static InvalidRequest OtherMode(Recipes.LockMode mode)
     {
         var errors = new RequestErrors();
-        errors.Add("mode", $"must be \"{mode.ToString().ToLowerInvariant()}\", as that of the lease that leaseId names.");
+        errors.Add("mode", $"must be \"{mode.ToString().ToLowerInvariant()}\", the mode of the lease given in leaseId.");
         return new InvalidRequest(errors);
     }
 }

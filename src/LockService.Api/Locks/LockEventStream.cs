@@ -1,14 +1,18 @@
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
 
 namespace LockService.Api.Locks;
 
-/// <summary>The events of a lock, or of a lease on one, as a client gets them.</summary>
+/// <summary>Converts lock and lease events to server-sent events.</summary>
 internal static class LockEventStream
 {
     internal static EventStream ToStream(this Subscription<LockEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static SentEvent ToSent(LockEvent one)
     {
@@ -18,7 +22,7 @@ internal static class LockEventStream
         return new SentEvent(NameOf(one.Type), one.Id, data);
     }
 
-    /// <summary>What an event is called in a stream.</summary>
+    /// <summary>Returns the name of an event type in the stream.</summary>
     internal static string NameOf(LockEventType type) =>
         type switch
         {
@@ -29,7 +33,7 @@ internal static class LockEventStream
             LockEventType.ExpiringSoon => "expiring-soon",
             LockEventType.Released => "released",
             LockEventType.Expired => "expired",
-            LockEventType.Broken => "broken",
+            LockEventType.Revoked => "revoked",
             _ => throw new InvalidOperationException($"Unknown event {type}."),
         };
 }

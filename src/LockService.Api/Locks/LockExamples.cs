@@ -2,42 +2,43 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Locks;
 
-/// <summary>The document's examples about locks.</summary>
+/// <summary>OpenAPI examples for the lock endpoints.</summary>
 internal static class LockExamples
 {
-    /// <summary>A holder, as all answers show one.</summary>
+    /// <summary>An example holder, shared by the response and error examples.</summary>
     internal const string Holder = """
         { "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z",
           "remainingMs": 21500, "metadata": { "job": "42" } }
         """;
 
     private const string LeaseReply = $$"""
-        { "name": "report", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "billing-7", "ttlMs": 30000,
-          "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
+        { "name": "report", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "billing-7", "ttlMs": 600000,
+          "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
     private const string MultiLeaseReply = $$"""
         { "locks": [{ "name": "accounts:17", "mode": "exclusive", "fencingToken": 4294967338 },
                     { "name": "rates", "mode": "shared", "fencingToken": 4294967338 }],
-          "leaseId": "{{Examples.Lease}}.accounts:17", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 30000,
-          "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
+          "leaseId": "{{Examples.Lease}}.accounts:17", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 600000,
+          "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
     internal static readonly Examples All = new("report")
     {
         Requests = new Dictionary<string, string>
         {
-            ["acquireLock"] = """{ "ttlMs": 30000, "waitMs": 0, "mode": "exclusive", "owner": "billing-7", "metadata": { "job": "42" } }""",
-            ["renewLock"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000 }""",
-            ["convertLock"] = $$"""{ "leaseId": "{{Examples.Lease}}", "mode": "shared" }""",
-            ["releaseLock"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
+            ["acquireLock"] =
+                """{ "ttlMs": 600000, "waitMs": 0, "mode": "exclusive", "owner": "billing-7", "metadata": { "job": "42" } }""",
+            ["renewLock"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
+            ["convertLock"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "mode": "shared" }""",
+            ["releaseLock"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
             ["verifyLock"] = """{ "fencingToken": 4294967338 }""",
             ["acquireLocks"] = """
-                { "locks": [{ "name": "rates", "mode": "shared" }, { "name": "accounts:17", "mode": "exclusive" }], "ttlMs": 30000, "waitMs": 0,
+                { "locks": [{ "name": "rates", "mode": "shared" }, { "name": "accounts:17", "mode": "exclusive" }], "ttlMs": 600000, "waitMs": 0,
                   "owner": "billing-7", "metadata": { "job": "42" } }
                 """,
-            ["renewLocks"] = $$"""{ "leaseId": "{{Examples.Lease}}.accounts:17", "ttlMs": 30000 }""",
-            ["releaseLocks"] = $$"""{ "leaseId": "{{Examples.Lease}}.accounts:17" }""",
+            ["renewLocks"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
+            ["releaseLocks"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
         },
         Replies = new Dictionary<string, string>
         {

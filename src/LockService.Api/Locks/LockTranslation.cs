@@ -1,16 +1,18 @@
-using LockService.Contracts;
+using LockService.Api.Requests;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
 
 namespace LockService.Api.Locks;
 
-/// <summary>Locks, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps between the recipes' lock types and the API's request and response types.</summary>
 internal static class LockTranslation
 {
-    internal static Contracts.LockMode ToReply(this Recipes.LockMode mode) =>
-        mode == Recipes.LockMode.Shared ? Contracts.LockMode.Shared : Contracts.LockMode.Exclusive;
+    internal static Contracts.Locks.LockMode ToReply(this Recipes.LockMode mode) =>
+        mode == Recipes.LockMode.Shared ? Contracts.Locks.LockMode.Shared : Contracts.Locks.LockMode.Exclusive;
 
-    internal static Recipes.LockMode ToRecipe(this Contracts.LockMode mode) =>
-        mode == Contracts.LockMode.Shared ? Recipes.LockMode.Shared : Recipes.LockMode.Exclusive;
+    internal static Recipes.LockMode ToRecipe(this Contracts.Locks.LockMode mode) =>
+        mode == Contracts.Locks.LockMode.Shared ? Recipes.LockMode.Shared : Recipes.LockMode.Exclusive;
 
     internal static LeaseReply ToReply(this LockGrant grant) =>
         new(
@@ -52,16 +54,19 @@ internal static class LockTranslation
     internal static LockListReply ToReply(this Page<LockState> page) =>
         new(
             [
-                .. page.Items.Select(state => new HeldLockReply(
+                .. page.Items.Select(state => new ListedLockReply(
                     state.Name,
-                    true,
-                    state.Holders[0].Mode.ToReply(),
+                    state.Holders.Count > 0,
+                    state.Holders is [var first, ..] ? first.Mode.ToReply() : null,
                     [.. state.Holders.Select(ToReply)],
-                    state.QueueLength
+                    state.QueueLength,
+                    state.Closed?.ToMilliseconds(),
+                    state.LastOwner
                 )),
             ],
             page.Next,
-            page.Prefixes
+            page.Prefixes,
+            page.UnreadableReplies()
         );
 
     internal static WaitsReply ToReply(this WaitGraph graph) =>

@@ -2,12 +2,14 @@ using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Locks;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Locks;
 
-/// <summary>One lease on several locks: all of them or none.</summary>
+/// <summary>The endpoints for multi-locks: one lease on several locks, granted atomically.</summary>
 internal static class MultiLockEndpoints
 {
     public static void MapMultiLocks(this IEndpointRouteBuilder routes)
@@ -24,53 +26,66 @@ internal static class MultiLockEndpoints
             .WithCommandProblems()
             .WithProblems(ProblemKind.TooManyWaiters)
             .TakingIdempotencyKeys();
-        locks.MapPost("/renew", RenewAsync).WithName("renewLocks").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        locks.MapPost("/release", ReleaseAsync).WithName("releaseLocks").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        locks
+            .MapPost("/renew", RenewAsync)
+            .WithName("renewLocks")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
+        locks
+            .MapPost("/release", ReleaseAsync)
+            .WithName("releaseLocks")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
     }
 
-    /// <summary>Acquire several locks at once</summary>
+    /// <summary>Acquire several locks atomically</summary>
     /// <remarks>
-    /// Grants one lease on all of the locks, or on none: at once if all are free, or in arrival order of each within `waitMs`. Callers that
-    /// name the same locks in different orders never wait for each other. The lease is yours until `ttlMs` after you sent this
-    /// request, plus `waitedMs` of the answer; renew it before, with one request for all. Everything else is as for a single lock, which
-    /// these are: others see them with `GET /v1/locks/{name}`, and wait for them there. Disconnecting ends the wait.
+    /// Grants one lease on all of the locks, or on none. If any lock is held, the request joins every lock's queue and waits for up to
+    /// `waitMs`; disconnecting cancels the wait. Multi-lock requests cannot deadlock with each other, in whatever order they list the
+    /// locks. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, and one renewal covers all the locks.
+    /// They are ordinary locks, which other clients can read and wait for at `/v1/locks/{name}`.
     /// </remarks>
-    private static async Task<Results<Answer<MultiLeaseReply>, LocksHeld, LeaseLost>> AcquireAsync(
+    private static async Task<Results<OkJson<MultiLeaseReply>, LocksHeld, LeaseLost>> AcquireAsync(
         NamelessCommand<MultiAcquireRequest> command,
-        Coordination coordination,
+        MultiLockRecipe multiLocks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        AcquireResult result = await coordination.MultiLocks.AcquireAsync(ToLocks(command.Body), ToOptions(command, context), cancellation);
+        AcquireResult result = await multiLocks.AcquireAsync(ToLocks(command.Body), ToOptions(command, context), cancellationToken);
         return result switch
         {
-            AcquireResult.Granted(var grant) => JsonAnswer.Ok(grant.ToMultiReply()),
+            AcquireResult.Granted(var grant) => JsonResults.Ok(grant.ToMultiReply()),
             AcquireResult.Held held => new LocksHeld(held),
             AcquireResult.Ended => new LeaseLost(),
             _ => throw new InvalidOperationException($"Unknown result {result}."),
         };
     }
 
-    /// <summary>Renew a lease on several locks</summary>
-    /// <remarks>The lease on all of them now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
-    private static async Task<Results<Answer<MultiLeaseReply>, LeaseLost>> RenewAsync(
+    /// <summary>Renew a multi-lock</summary>
+    /// <remarks>
+    /// Restarts the TTL of the lease on all of its locks, counted from when you sent this request. Send `ttlMs` to change the TTL. Any
+    /// instance can renew any lease.
+    /// </remarks>
+    private static async Task<Results<OkJson<MultiLeaseReply>, LeaseLost>> RenewAsync(
         NamelessCommand<RenewRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        MultiLockRecipe multiLocks,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await coordination.MultiLocks.RenewAsync(command.Body.LeaseId, ttl, command.Key, cancellation);
-        return grant is null ? new LeaseLost() : JsonAnswer.Ok(grant.ToMultiReply());
+        LockGrant? grant = await multiLocks.RenewAsync(command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        return grant is null ? new LeaseLost() : JsonResults.Ok(grant.ToMultiReply());
     }
 
-    /// <summary>Release several locks</summary>
-    /// <remarks>Ends the lease on all of its locks at one moment; the next waiters get them at once.</remarks>
+    /// <summary>Release a multi-lock</summary>
+    /// <remarks>Releases all of the lease's locks atomically. The next waiters get them immediately.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(
         NamelessCommand<ReleaseRequest> command,
-        Coordination coordination
-    ) => await coordination.MultiLocks.ReleaseAsync(command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+        MultiLockRecipe multiLocks
+    ) => await multiLocks.ReleaseAsync(command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
 
     private static LockMember[] ToLocks(MultiAcquireRequest body) =>
         [.. body.Locks.Select(one => new LockMember(one.Name, one.Mode.ToRecipe()))];

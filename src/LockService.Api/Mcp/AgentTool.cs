@@ -1,25 +1,25 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using LockService.Contracts;
+using LockService.Api.Requests;
 using ModelContextProtocol.Protocol;
 
 namespace LockService.Api.Mcp;
 
-/// <summary>One thing that agents can do: a request of the API, described in their words.</summary>
-/// <param name="Name">What agents call it.</param>
-/// <param name="Method">The method of the request.</param>
-/// <param name="Path">Its path, with the arguments that are names in braces.</param>
+/// <summary>An MCP tool: one API request, with a description and arguments written for AI agents.</summary>
+/// <param name="Name">The tool's name.</param>
+/// <param name="Method">The HTTP method of the request.</param>
+/// <param name="Path">The request's path template. Placeholders in braces are replaced with the arguments of the same name.</param>
 internal sealed record AgentTool(string Name, string Method, string Path)
 {
-    /// <summary>When to use it, and what it does.</summary>
+    /// <summary>What the tool does and when to use it.</summary>
     internal required string Description { get; init; }
 
     internal required IReadOnlyList<ToolArgument> Arguments { get; init; }
 
-    /// <summary>Goes with each answer that is no error: what the agent should do now. Null for nothing.</summary>
+    /// <summary>Advice on what to do next, added to every successful result. Null if there is none.</summary>
     internal string? Hint { get; init; }
 
-    /// <summary>The tool as the protocol lists it.</summary>
+    /// <summary>Returns the tool's definition for <c>tools/list</c>.</summary>
     internal Tool ToProtocol() =>
         new()
         {
@@ -46,9 +46,11 @@ internal sealed record AgentTool(string Name, string Method, string Path)
             },
         };
 
-    /// <summary>Makes the request. Only what HTTP could not tell the agent is checked here.</summary>
-    /// <param name="given">The arguments.</param>
-    /// <param name="errors">Gets what is wrong with them.</param>
+    /// <summary>
+    /// Builds the API request. Only missing, unknown and path arguments are checked here; the endpoint validates the rest.
+    /// </summary>
+    /// <param name="given">The arguments of the tool call.</param>
+    /// <param name="errors">Collects the validation errors.</param>
     internal ToolRequest ToRequest(IDictionary<string, JsonElement> given, RequestErrors errors)
     {
         var request = new ToolRequest(Method, Path);
@@ -64,7 +66,7 @@ internal sealed record AgentTool(string Name, string Method, string Path)
             {
                 argument.Put(request, value);
             }
-            else if (errors.RequireName(argument.Name, value!.ToString()))
+            else if (errors.Validate(argument.Name, value!.ToString(), StringFormats.Name))
             {
                 request.Path = request.Path.Replace(
                     $"{{{argument.Name}}}",
@@ -78,7 +80,7 @@ internal sealed record AgentTool(string Name, string Method, string Path)
         {
             errors.Add(
                 unknown,
-                $"is not an argument of {Name}, which has: {string.Join(", ", Arguments.Select(argument => argument.Name))}."
+                $"is not an argument of {Name}. Valid arguments: {string.Join(", ", Arguments.Select(argument => argument.Name))}."
             );
         }
 

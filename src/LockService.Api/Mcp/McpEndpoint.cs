@@ -13,61 +13,68 @@ using Microsoft.AspNetCore.Http.Metadata;
 namespace LockService.Api.Mcp;
 
 /// <summary>
-/// Serves coding agents by the Model Context Protocol (streamable HTTP, without sessions, so that any instance may answer the next request). It is not in the
-/// document of the API: the protocol describes its tools itself.
+/// The Model Context Protocol (MCP) endpoint for AI agents. It uses streamable HTTP without sessions, so any instance can serve any
+/// request. It is not in the OpenAPI document, because MCP describes its own tools.
 /// </summary>
 internal static class McpEndpoint
 {
-    /// <summary>The most bytes of a message, 1 MiB, as for other bodies.</summary>
+    /// <summary>The maximum size of an MCP message: 1 MiB, the same as other request bodies.</summary>
     private const long MaxBytes = 1024 * 1024;
 
     private const string Instructions = """
-        Share locks, queues and notes with other agents and programs, on this and on other machines.
-        Before you change something that others may work on at the same time, take its lock, and give it back when you are done. See list_locks for who has what.
-        Everything that you take is yours for a limited time. Renew it, or it goes to somebody else.
+        Share locks, queues and notes with other agents and programs, on this machine and on others.
+        Before you change something that others may be working on, acquire its lock, and release the lock when you are done.
+        Use list_locks to see who holds which lock.
+        Locks and dequeued messages are leased for a limited time. Renew them in time, or another agent will get them.
         """;
-
-    /// <summary>The package takes some fifty times an answer's size of memory. What has to be waited for, such as ZooKeeper, is over before.</summary>
-    private static readonly CallerTurns s_longAnswers = new(places: 1, share: 1);
 
     internal static void MapMcpServer(this WebApplication app)
     {
-        // Whoever does not use it does not wait for it at the start of the service.
+        // Created on first use, so that deployments without MCP clients do not pay for it at start-up.
         var server = new Lazy<RequestDelegate>(() => CreateServer(app.Services));
-        app.MapPost("/mcp", context => ServeAsync(context, server))
+
+        // The MCP package needs about fifty times a response's size in memory, so large responses are serialized one at a time.
+        var largeResponses = new FairLimiter(places: 1, share: 1);
+        app.MapPost("/mcp", context => ServeAsync(context, server, largeResponses))
             .WithMetadata(new AcceptsMetadata(["application/json"]))
             .WithPermission(kind: null, Verb.Read)
             .ExcludeFromDescription();
     }
 
-    private static async Task ServeAsync(HttpContext context, Lazy<RequestDelegate> server)
+    private static async Task ServeAsync(HttpContext context, Lazy<RequestDelegate> server, FairLimiter largeResponses)
     {
         ReadResult read = await BodyBytes.ReadToEndAsync(context.Request, MaxBytes, ProblemMapper.BodyTooLarge, context.RequestAborted);
-        bool isSound = IsSound(read.Buffer);
+        bool isValidJson = IsValidJson(read.Buffer);
         if (read.Buffer.Length > LongBodies.LongBytes)
         {
-            // The package keeps the message until it is answered. So a long one is answered at once, whatever its tool could wait for.
+            // The MCP library keeps a message in memory until it has responded, so calls in large messages are not allowed to wait.
             context.Request.Headers[WaitPreference.Header] = "wait=0";
         }
 
-        // Left for the package, which reads it again.
+        // Leave the body unconsumed, because the MCP library reads it again.
         context.Request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-        if (!isSound)
+        if (!isValidJson)
         {
             throw new ProblemException(
-                new ProblemResult(ProblemKind.InvalidRequest, "The message must be JSON, and its texts whole: half of a character is none.")
+                new ProblemResult(
+                    ProblemKind.InvalidRequest,
+                    "The message must be valid JSON, and its strings must not contain unpaired surrogates."
+                )
             );
         }
 
-        byte[] answer = await AnswerAsync(context, server.Value);
+        byte[] answer = await RespondAsync(context, server.Value, largeResponses);
         if (answer.Length > 0)
         {
-            await context.RequestServices.GetRequiredService<UnreadAnswers>().WriteAsync(context, answer);
+            await context.RequestServices.GetRequiredService<UnreadResponses>().WriteAsync(context, answer);
         }
     }
 
-    /// <summary>Whether all texts of a message can be read. Some clients cut them in the middle of a character, and the package does not say what is wrong then.</summary>
-    private static bool IsSound(ReadOnlySequence<byte> message)
+    /// <summary>
+    /// Checks that the message is JSON with valid Unicode strings. Some clients truncate a string in the middle of a surrogate pair, and
+    /// the MCP library gives no useful error for that.
+    /// </summary>
+    private static bool IsValidJson(ReadOnlySequence<byte> message)
     {
         try
         {
@@ -76,17 +83,19 @@ internal static class McpEndpoint
         }
         catch (JsonException)
         {
-            // It is told by the caller.
+            // The caller reports the error.
             return false;
         }
     }
 
-    /// <summary>The package would write its answer as slowly as the client reads it, and keep it in memory for so long.</summary>
-    private static async Task<byte[]> AnswerAsync(HttpContext context, RequestDelegate server)
+    /// <summary>
+    /// Buffers the MCP library's response. Otherwise a slow client would keep the library's much larger working memory allocated.
+    /// </summary>
+    private static async Task<byte[]> RespondAsync(HttpContext context, RequestDelegate server, FairLimiter largeResponses)
     {
         IHttpResponseBodyFeature connection = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
         using var answer = new MemoryStream();
-        using var turn = new CallerTurn(s_longAnswers, CallerAddress.NameOf(context));
+        using var turn = new FairLimiterSlot(largeResponses, CallerAddress.NameOf(context));
         context.Features.Set(turn);
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(answer));
         try
@@ -101,12 +110,16 @@ internal static class McpEndpoint
         return answer.ToArray();
     }
 
-    /// <summary>Makes the package's handler, in a container of its own: the service's would make a part of all this at the start.</summary>
+    /// <summary>
+    /// Creates the MCP handler in a separate service container. In the application's container, some of its services would be built at
+    /// start-up.
+    /// </summary>
     private static RequestDelegate CreateServer(IServiceProvider application)
     {
         RequestPipeline pipeline = application.GetRequiredService<RequestPipeline>();
         var services = new ServiceCollection();
-        // It logs nothing: that would be a line for each mistake of a caller, and bodies with lease ids in them. What matters is logged around it.
+        // No logging provider is added: the library would log every client error, and message bodies that contain lease ids. The API
+        // request behind each tool call is logged as usual.
         services.AddLogging().AddSingleton(application.GetRequiredService<IHostApplicationLifetime>());
         services
             .AddMcpServer(server =>
@@ -127,7 +140,7 @@ internal static class McpEndpoint
         return routes.DataSources.SelectMany(source => source.Endpoints).Single().RequestDelegate!;
     }
 
-    /// <summary>Where the package puts its one route.</summary>
+    /// <summary>Captures the one endpoint that the MCP library maps.</summary>
     private sealed class Routes(IServiceProvider services) : IEndpointRouteBuilder
     {
         public IServiceProvider ServiceProvider => services;

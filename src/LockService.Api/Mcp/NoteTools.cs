@@ -1,9 +1,13 @@
 namespace LockService.Api.Mcp;
 
-/// <summary>What agents write down for each other, in shared configuration, and count.</summary>
+/// <summary>The MCP tools for shared notes, which are stored as configuration keys, and for counters.</summary>
 internal static class NoteTools
 {
-    private static readonly ToolArgument s_name = new("name", "string", "The note. Agree on names, such as shop.decisions.")
+    private static readonly ToolArgument s_name = new(
+        "name",
+        "string",
+        "The note's name. All agents must use the same name for the same note, such as shop.decisions."
+    )
     {
         IsRequired = true,
     };
@@ -12,18 +16,23 @@ internal static class NoteTools
     [
         new("read_note", HttpMethods.Get, "/v1/config/{name}")
         {
-            Description = "Read a note that agents share: decisions, findings, who does what.",
-            Arguments = [s_name, new("version", "integer", "An earlier version, to see or to restore it. list_note_versions has them.")],
-            Hint = "To change this note, give its etag to write_note.",
+            Description = "Read a note shared between agents, such as decisions, findings or task assignments.",
+            Arguments =
+            [
+                s_name,
+                new("version", "integer", "An earlier version to read instead of the latest. list_note_versions lists the versions."),
+            ],
+            Hint = "To update this note, pass its etag to write_note.",
         },
         new("write_note", HttpMethods.Put, "/v1/config/{name}")
         {
             Description =
-                "Write a note for other agents, or replace one that you have read. If somebody else has changed it since, nothing is written, and you are told. Earlier versions are kept.",
+                "Create a shared note, or replace one that you have read. If the note has changed since you read it, the call fails "
+                + "and nothing is written. Earlier versions are kept.",
             Arguments =
             [
                 s_name,
-                new("text", "string", "The whole note. At most 512 KiB.")
+                new("text", "string", "The full text of the note, at most 512 KiB.")
                 {
                     IsRequired = true,
                     Put = (request, value) => request.Text = value?.ToString(),
@@ -33,7 +42,7 @@ internal static class NoteTools
                     IsRequired = true,
                     Put = (request, value) => request.Query.Add("comment", value?.ToString() ?? ""),
                 },
-                new("etag", "string", "The etag of the note as you have read it. Leave it out for a new note.")
+                new("etag", "string", "The etag returned by read_note. Omit it to create a new note.")
                 {
                     Put = (request, value) =>
                     {
@@ -51,21 +60,23 @@ internal static class NoteTools
         },
         new("list_notes", HttpMethods.Get, "/v1/config")
         {
-            Description = "See which notes there are, and who changed them last, when and why (comment).",
+            Description = "List the notes, with the author, time and comment of each note's last change.",
             Arguments = ToolArgument.Page("notes"),
         },
         new("list_note_versions", HttpMethods.Get, "/v1/config/{name}/history")
         {
-            Description = "See who has changed a note, when and why, newest first. read_note reads an earlier version.",
+            Description = "List a note's versions with author, time and comment, newest first. Use read_note to read an earlier version.",
             Arguments = [s_name],
         },
         new("increment_counter", HttpMethods.Post, "/v1/counters/{name}/increment")
         {
-            Description = "Count, or get a number that nobody else gets, such as the next migration's. The answer has the new value.",
+            Description =
+                "Atomically increment a counter and return its new value. Use it to get a unique number, such as that of the next "
+                + "migration.",
             Arguments =
             [
-                new("name", "string", "The counter, such as migrations.") { IsRequired = true },
-                new("by", "integer", "What to add. May be negative; 0 only reads.") { Default = 1 },
+                new("name", "string", "The counter's name, such as migrations.") { IsRequired = true },
+                new("by", "integer", "The amount to add. It may be negative; use 0 to read the value.") { Default = 1 },
                 ToolArgument.Key,
             ],
         },

@@ -3,24 +3,34 @@ using LockService.Api.Requests;
 
 namespace LockService.Api.Mcp;
 
-/// <summary>An argument of a tool.</summary>
-/// <param name="Name">As in the request, if that has it.</param>
-/// <param name="Type">Its type in JSON Schema.</param>
-/// <param name="Description">For agents.</param>
+/// <summary>An argument of an MCP tool.</summary>
+/// <param name="Name">The argument's name, which matches the API field if there is one.</param>
+/// <param name="Type">The argument's JSON Schema type.</param>
+/// <param name="Description">The description shown to agents.</param>
 internal sealed record ToolArgument(string Name, string Type, string Description)
 {
-    /// <summary>How long an agent has something unless it says otherwise. It renews by hand, between commands that can take minutes.</summary>
+    /// <summary>
+    /// The default lease for agents, ten minutes. An agent can renew only between commands, and a command can take minutes.
+    /// </summary>
     internal const long LeaseMs = 600_000;
 
-    /// <summary>Many clients give a call up after a minute, and not all of them disconnect then: the lock would be granted to nobody.</summary>
+    /// <summary>
+    /// The maximum wait. Many MCP clients abandon a call after a minute without disconnecting, and the lock would then be granted to a
+    /// client that is no longer waiting.
+    /// </summary>
     private const long MaxWaitMs = 50_000;
 
-    /// <summary>Lets an agent repeat a call. Not one that takes a lease: agents choose the same keys, and would hold one lock together.</summary>
+    /// <summary>
+    /// An idempotency key, which makes a call safe to retry. Tools that grant leases do not offer it: agents tend to choose identical keys,
+    /// and two agents would then receive the same lease.
+    /// </summary>
     internal static ToolArgument Key { get; } =
         new(
             "key",
             "string",
-            "Makes it safe to call again if you got no answer: with the same key and arguments it is done once. New for each call, and unlike those of other agents: your name, the time and something random. An answer with replayed is that of an earlier call."
+            "An idempotency key that makes retries safe: calls with the same key and arguments are applied only once. Use a new, "
+                + "globally unique key for each operation, such as your name plus the time and a random string. A result with "
+                + "replayed=true comes from an earlier call."
         )
         {
             Put = (request, value) =>
@@ -34,17 +44,19 @@ internal sealed record ToolArgument(string Name, string Type, string Description
 
     internal bool IsRequired { get; init; }
 
-    /// <summary>What is sent if the agent says nothing; null to leave that to the API.</summary>
+    /// <summary>The value sent if the agent omits the argument, or null to use the API's default.</summary>
     internal long? Default { get; init; }
 
-    /// <summary>Puts the value, null if there is none, into the request: without another rule into the query of a GET and into the body of all others.</summary>
+    /// <summary>
+    /// Adds the value (null if omitted) to the request. By default it goes into the query string of a GET, and otherwise into the body.
+    /// </summary>
     internal Action<ToolRequest, JsonNode?> Put
     {
         get => field ?? PutMember;
         init;
     }
 
-    /// <summary>How long to wait.</summary>
+    /// <summary>Creates a <c>waitMs</c> argument, capped at <see cref="MaxWaitMs"/>.</summary>
     internal static ToolArgument Wait(string description) =>
         new("waitMs", "integer", description)
         {
@@ -53,11 +65,11 @@ internal sealed record ToolArgument(string Name, string Type, string Description
                 request.Body["waitMs"] = value is JsonValue number && number.TryGetValue(out long ms) ? Math.Min(ms, MaxWaitMs) : value,
         };
 
-    /// <summary>Which part of a list is asked for.</summary>
+    /// <summary>Creates the filter and pagination arguments of a list tool.</summary>
     internal static ToolArgument[] Page(string items) =>
         [
-            new("prefix", "string", $"Only {items} whose names begin with this."),
-            new("after", "string", "To go on with a long list: the next of the answer before."),
+            new("prefix", "string", $"List only {items} whose names start with this prefix."),
+            new("after", "string", "To get the next page: the value of next in the previous result."),
         ];
 
     internal JsonObject ToSchema()

@@ -5,42 +5,47 @@ using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Api.Sockets;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using Microsoft.AspNetCore.Http.Features;
 using ModelContextProtocol.Protocol;
 
 namespace LockService.Api.Mcp;
 
-/// <summary>Lists the tools, and carries out calls of them.</summary>
+/// <summary>Lists the MCP tools and executes tool calls.</summary>
 internal static class ToolCalls
 {
     private static readonly Dictionary<string, AgentTool> s_tools = new[] { LockTools.All, QueueTools.All, NoteTools.All }
         .SelectMany(tools => tools)
         .ToDictionary(tool => tool.Name, StringComparer.Ordinal);
 
-    /// <summary>What an agent should do about a problem, by its code. <c>docs/errors.md</c> says the same to programs.</summary>
+    /// <summary>The advice that is added to an error result, by error code.</summary>
     private static readonly Dictionary<string, string> s_advice = new(StringComparer.Ordinal)
     {
         [LockErrorCodes.Held] =
-            "Do not start the work. Call again with waitMs, or do something else first. If it is your own lock, use the leaseId that you were given; without it, wait for remainingMs.",
+            "Do not start the work. Call again with waitMs, or do something else first. If you hold the lock yourself, pass your "
+            + "leaseId; if you have lost the leaseId, wait for remainingMs.",
         [ErrorCodes.LeaseLost] =
-            "You no longer have this. If you have not given it back yourself, stop: somebody else may be at work. See what has changed before you take it again.",
+            "You no longer hold this lease. Unless you released it yourself, stop working: another agent may have taken over. Check "
+            + "what has changed before you acquire it again.",
         [ErrorCodes.PreconditionFailed] =
-            "Nothing was written: the note has changed since you read it, or there is one already. Call read_note, add your change to what it says now, and write that with its etag.",
-        [ErrorCodes.InvalidRequest] = "Nothing was done. Correct what errors names, and call again.",
+            "Nothing was written, because the note has changed since you read it or already exists. Call read_note, apply your change "
+            + "to the current text, and write it with the new etag.",
+        [ErrorCodes.InvalidRequest] = "The call was not applied. Correct the arguments listed in errors, and call again.",
         [ErrorCodes.Forbidden] =
-            "Nothing was done, and calling again will not help. Tell the person you work for that the permission in missing is needed.",
-        [ErrorCodes.OutcomeUnknown] = "Perhaps it was done. Call again with the same key, or look first.",
+            "The call was not applied, and retrying will not help. Ask your user to grant the permission named in the missing field.",
+        [ErrorCodes.OutcomeUnknown] =
+            "The call may or may not have been applied. Retry with the same key, or check the current state first.",
     };
 
-    /// <summary>The wire is for programs, but this text is for agents.</summary>
+    /// <summary>Leaves non-ASCII characters unescaped, because agents read this JSON as text.</summary>
     private static readonly JsonSerializerOptions s_readable = new() { Encoder = ContractJson.Options.Encoder };
 
     internal static ListToolsResult List() => new() { Tools = [.. s_tools.Values.Select(tool => tool.ToProtocol())] };
 
-    /// <summary>Carries out one call.</summary>
-    /// <param name="asked">The call.</param>
-    /// <param name="pipeline">What serves requests.</param>
-    /// <param name="context">The request that the call came with.</param>
+    /// <summary>Executes one tool call.</summary>
+    /// <param name="asked">The tool's name and arguments.</param>
+    /// <param name="pipeline">The middleware pipeline that serves the resulting API request.</param>
+    /// <param name="context">The HTTP request that carried the call.</param>
     internal static async ValueTask<CallToolResult> CallAsync(CallToolRequestParams? asked, RequestPipeline pipeline, HttpContext context)
     {
         try
@@ -53,21 +58,25 @@ internal static class ToolCalls
                 errors.Add("tool", $"must be one of {string.Join(", ", s_tools.Keys)}.");
             }
 
-            ToolAnswer answer = errors.None
+            ToolResponse answer = errors.None
                 ? await request!.SendAsync(pipeline, context)
                 : throw new ProblemException(new InvalidRequest(errors));
-            if (answer.Body.Length > UnreadAnswers.LongBytes)
+            if (answer.Body.Length > UnreadResponses.LongBytes)
             {
-                await context.Features.GetRequiredFeature<CallerTurn>().TakeAsync(Timeout.InfiniteTimeSpan, context.RequestAborted);
+                await context.Features.GetRequiredFeature<FairLimiterSlot>().TakeAsync(Timeout.InfiniteTimeSpan, context.RequestAborted);
             }
 
             return ToResult(answer.ToJson(), answer.IsError, tool!.Hint);
         }
         catch (Exception e) when (!context.RequestAborted.IsCancellationRequested)
         {
-            // The package would tell neither the agent nor the log what went wrong.
+            // The MCP library would swallow the exception without logging it or reporting its cause to the agent.
             ProblemResult problem = context.RequestServices.GetRequiredService<ProblemMapper>().FromException(context, e);
-            return ToResult(JsonNode.Parse(problem.ToJson(context.TraceIdentifier))!.AsObject(), isError: true, hint: null);
+            return ToResult(
+                JsonNode.Parse(problem.ToJson(context.TraceIdentifier, context.Request.PathBase))!.AsObject(),
+                isError: true,
+                hint: null
+            );
         }
     }
 
@@ -78,7 +87,7 @@ internal static class ToolCalls
             answer["hint"] = text;
         }
 
-        // Twice, since not all clients show agents what is structured.
+        // Send the result as text too, because not all MCP clients show structured content to the agent.
         return new CallToolResult
         {
             IsError = isError,

@@ -12,9 +12,12 @@ using Microsoft.Extensions.Primitives;
 
 namespace LockService.Api.Mcp;
 
-/// <summary>The request of the API that carries out one call of a tool. It takes the way of all others: the same permissions, limits, checks and logs.</summary>
-/// <param name="method">Its method.</param>
-/// <param name="path">Its path.</param>
+/// <summary>
+/// The API request that executes a tool call. It passes through the normal pipeline, so the same permissions, limits, validation and
+/// logging apply.
+/// </summary>
+/// <param name="method">The HTTP method.</param>
+/// <param name="path">The request path.</param>
 internal sealed class ToolRequest(string method, string path)
 {
     internal string Path { get; set; } = path;
@@ -23,27 +26,29 @@ internal sealed class ToolRequest(string method, string path)
 
     internal IHeaderDictionary Headers { get; } = new HeaderDictionary();
 
-    /// <summary>The body, unless there is a <see cref="Text"/>. A GET has none.</summary>
+    /// <summary>The JSON body, used unless <see cref="Text"/> is set or the method is GET.</summary>
     internal JsonObject Body { get; } = [];
 
     internal string? Text { get; set; }
 
     internal bool IsRead => HttpMethods.IsGet(method);
 
-    /// <summary>Has it served for the caller of another request, which is the one that called the tool.</summary>
-    /// <param name="pipeline">What serves it.</param>
-    /// <param name="call">That other request. If its client disconnects, so does this one.</param>
-    internal async Task<ToolAnswer> SendAsync(RequestPipeline pipeline, HttpContext call)
+    /// <summary>Executes the request in process, with the credentials of the MCP request.</summary>
+    /// <param name="pipeline">The middleware pipeline that serves the request.</param>
+    /// <param name="call">The MCP request. If its client disconnects, this request is aborted too.</param>
+    internal async Task<ToolResponse> SendAsync(RequestPipeline pipeline, HttpContext call)
     {
         Headers.Host = call.Request.Headers.Host;
         Headers.Authorization = call.Request.Headers.Authorization;
         Headers[WaitPreference.Header] = call.Request.Headers[WaitPreference.Header];
         Headers.TraceParent = Activity.Current?.Id ?? call.Request.Headers.TraceParent;
+        Headers.TraceState = call.Request.Headers.TraceState;
+        Headers.Baggage = call.Request.Headers.Baggage;
         Headers["X-Request-Id"] = call.TraceIdentifier;
         byte[] body = IsRead ? [] : Encoding.UTF8.GetBytes(Text ?? Body.ToJsonString());
         Headers.ContentType = AnyBody.IsJson(body) ? "application/json" : "text/plain; charset=utf-8";
         string query = Query.ToQueryString().Value!;
-        var answer = new AnswerHead(call.Response);
+        var answer = new ResponseHeaders(call.Response);
         using var answered = new MemoryStream();
         FeatureCollection features = SocketSession.ConnectionOf(call.Features);
         features.Set(call.Features.Get<IHttpRequestLifetimeFeature>());
@@ -53,24 +58,27 @@ internal sealed class ToolRequest(string method, string path)
                 Protocol = HttpProtocol.Http11,
                 Scheme = call.Request.Scheme,
                 Method = method,
+                PathBase = call.Request.PathBase.Value ?? "",
                 Path = PathString.FromUriComponent(Path).Value!,
                 QueryString = query,
-                RawTarget = Path + query,
+                RawTarget = call.Request.PathBase.Value + Path + query,
                 Headers = Headers,
                 Body = new MemoryStream(body),
             }
         );
         features.Set<IHttpResponseFeature>(answer);
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(answered));
-        await pipeline.Next(new DefaultHttpContext(features) { RequestServices = call.RequestServices });
+        await pipeline.InvokeAsync(new DefaultHttpContext(features) { RequestServices = call.RequestServices }, "mcp");
         await answer.StartAsync();
         call.RequestAborted.ThrowIfCancellationRequested();
-        return new ToolAnswer(answer.StatusCode, answer.Headers, answered.ToArray());
+        return new ToolResponse(answer.StatusCode, answer.Headers, answered.ToArray());
     }
 
-    /// <summary>Headers that are set when an answer starts. Here that is when it is complete.</summary>
-    /// <param name="call">The answer of which it becomes a part. What is to be released afterwards is released with that.</param>
-    private sealed class AnswerHead(HttpResponse call) : HttpResponseFeature
+    /// <summary>
+    /// Collects the status and headers of the in-process response. OnStarting callbacks run once the response is complete.
+    /// </summary>
+    /// <param name="call">The MCP response. OnCompleted callbacks are deferred until that response has been sent.</param>
+    private sealed class ResponseHeaders(HttpResponse call) : HttpResponseFeature
     {
         private readonly Stack<(Func<object, Task> Callback, object State)> _starting = new();
 
@@ -88,19 +96,21 @@ internal sealed class ToolRequest(string method, string path)
     }
 }
 
-/// <summary>What the API answered.</summary>
-internal sealed record ToolAnswer(int Status, IHeaderDictionary Headers, byte[] Body)
+/// <summary>The API's response to a tool call.</summary>
+internal sealed record ToolResponse(int Status, IHeaderDictionary Headers, byte[] Body)
 {
-    /// <summary>Clients read what is nested as deeply as other messages here, and the protocol puts two objects around an answer.</summary>
+    /// <summary>
+    /// The maximum nesting depth of a result. MCP wraps it in two more objects, and clients commonly limit the total depth to 64.
+    /// </summary>
     private const int MaxDepth = ContractJson.MaxDepth - 2;
 
     internal bool IsError => Status >= StatusCodes.Status400BadRequest;
 
-    /// <summary>The answer as one object, with what its headers say that matters to agents.</summary>
+    /// <summary>Converts the response to one JSON object, adding the version, entity tag and replay flag from its headers.</summary>
     internal JsonObject ToJson()
     {
-        // A note is anything that somebody has put there, and not an answer of the service's own.
-        bool isNote = Headers.TryGetValue(BodyAnswer.VersionHeader, out StringValues version);
+        // A note's body is arbitrary client data, so it is returned as text instead of being parsed as an API response.
+        bool isNote = Headers.TryGetValue(ConfigValueResult.VersionHeader, out StringValues version);
         JsonObject json =
             Body.Length == 0 && !isNote ? []
             : isNote || !AnyBody.IsJson(Body, MaxDepth) ? new JsonObject { ["text"] = Encoding.UTF8.GetString(Body) }

@@ -1,23 +1,23 @@
 using System.Reflection;
 using LockService.Api.Problems;
-using LockService.Contracts;
+using LockService.Contracts.Once;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Once;
 
-/// <summary>409: another caller computes the value.</summary>
+/// <summary>409: another client is computing the value.</summary>
 internal sealed class NotLoaded(string key)
-    : ProblemResult(s_kind, $"Another caller computes the value '{key}', and was not ready in time."),
+    : ProblemResult(s_kind, $"Another client is computing the value '{key}' and did not publish it in time."),
         IEndpointMetadataProvider
 {
     private static readonly ProblemKind s_kind = new(
         OnceErrorCodes.NotLoaded,
         409,
-        "The value is not there yet",
-        "Another caller computes the value 'prices', and was not ready in time."
+        "The value is still being computed",
+        "Another client is computing the value 'prices' and did not publish it in time."
     )
     {
-        // Loaders are done at any moment, and mostly long before their leases end.
+        // Loaders usually finish long before their leases expire, so the remaining TTL would be a poor retry hint.
         RetryAfter = TimeSpan.FromSeconds(1),
     };
 

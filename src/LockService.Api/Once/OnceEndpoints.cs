@@ -4,19 +4,23 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Once;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Once;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Once;
 
-/// <summary>Values that one computes while all others wait.</summary>
+/// <summary>The endpoints for single-flight values, which one client computes while the others wait.</summary>
 internal static class OnceEndpoints
 {
     public static void MapOnce(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder once = routes
             .MapGroup("/v1/once")
-            .WithTag("Once", "One computes a value, the others get it: a cache's guard against a stampede.")
+            .WithTag("Once", "Single-flight values that prevent cache stampedes: one client computes a value while the others wait for it.")
             .WithMetadata(OnceExamples.All)
             .WithStoreProblems()
             .WithPermission("once");
@@ -30,25 +34,29 @@ internal static class OnceEndpoints
             .WithPermission("once", Verb.Use)
             .WithCommandProblems()
             .TakingIdempotencyKeys();
-        once.MapPost("/{name}/renew", RenewAsync).WithName("renewOnce").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        once.MapPost("/{name}/renew", RenewAsync)
+            .WithName("renewOnce")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
         once.MapPost("/{name}/release", ReleaseAsync)
             .WithName("releaseOnce")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
+            .BypassingConnectionLimits();
         once.MapDelete("/{name}", RemoveAsync).WithName("removeOnce").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
     }
 
-    /// <summary>Get a value, or the task to compute it</summary>
+    /// <summary>Get a value, or a lease to compute it</summary>
     /// <remarks>
-    /// Answers with the value if there is one that is still good. If not, exactly one caller becomes the loader, and all others get the value as soon as it
-    /// publishes one. A loader whose lease ends, or who gives it back, is followed by the next who waits.
+    /// Returns the cached value if it has not expired. Otherwise exactly one client becomes the loader, and the others wait up to `waitMs`
+    /// for it to publish the value. If the loader's lease expires or is released, the next waiter becomes the loader.
     /// </remarks>
-    private static async Task<Results<Answer<OnceReply>, NotLoaded, LeaseLost>> GetAsync(
+    private static async Task<Results<OkJson<OnceReply>, NotLoaded, LeaseLost>> GetAsync(
         Command<LoadRequest> command,
-        Coordination coordination,
+        OnceRecipe once,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new AcquireOptions
@@ -61,59 +69,68 @@ internal static class OnceEndpoints
             Key = command.Key,
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await coordination.Once.GetAsync(command.Name, options, cancellation) switch
+        return await once.GetAsync(command.Name, options, cancellationToken) switch
         {
-            OnceResult.Reader reader => JsonAnswer.Ok(
+            OnceResult.Reader reader => JsonResults.Ok(
                 new OnceReply(command.Name, OnceRole.Reader, new JsonText(reader.Json), reader.Age.ToMilliseconds())
             ),
-            OnceResult.Loader(var grant) => JsonAnswer.Ok(ToReply(command.Name, grant)),
+            OnceResult.Loader(var grant) => JsonResults.Ok(ToReply(command.Name, grant)),
             OnceResult.NotLoaded => new NotLoaded(command.Name),
             _ => new LeaseLost(),
         };
     }
 
     /// <summary>Publish a value</summary>
-    /// <remarks>Everybody who waits gets it, and the loader's lease is over. A loader whose lease has ended is refused, and nothing changes.</remarks>
+    /// <remarks>
+    /// Stores the value, returns it to all waiters and releases the loader's lease. If the lease has already ended, the request fails with
+    /// `lease-lost` and nothing is stored.
+    /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> PublishAsync(
         Command<PublishRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        OnceRecipe once,
+        CancellationToken cancellationToken
     )
     {
         PublishRequest body = command.Body;
         TimeSpan ttl = TimeSpan.FromMilliseconds(body.TtlMs);
-        return await coordination.Once.PublishAsync(command.Name, body.LeaseId, body.Value.Utf8, ttl, command.Key, cancellation)
+        return await once.PublishAsync(command.Name, body.LeaseId, body.Value.Utf8, ttl, command.Key, cancellationToken)
             ? TypedResults.NoContent()
             : new LeaseLost();
     }
 
     /// <summary>Renew the loader's lease</summary>
-    /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request.</remarks>
-    private static async Task<Results<Answer<LeaseReply>, LeaseLost>> RenewAsync(
+    /// <remarks>
+    /// Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.
+    /// Fails with `lease-lost` if the lease has already ended.
+    /// </remarks>
+    private static async Task<Results<OkJson<LeaseReply>, LeaseLost>> RenewAsync(
         Command<RenewRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        OnceRecipe once,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        LockGrant? grant = await coordination.Once.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation);
-        return grant is null ? new LeaseLost() : JsonAnswer.Ok(grant.ToReply());
+        LockGrant? grant = await once.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        return grant is null ? new LeaseLost() : JsonResults.Ok(grant.ToReply());
     }
 
-    /// <summary>Give up computing a value</summary>
-    /// <remarks>The next who waits becomes the loader.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, Coordination coordination) =>
-        await coordination.Once.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
+    /// <summary>Release the loader's lease</summary>
+    /// <remarks>Gives up without publishing a value. The next waiter becomes the loader.</remarks>
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, OnceRecipe once) =>
+        await once.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
 
-    /// <summary>Make a value stale</summary>
-    /// <remarks>Who asks next computes it anew. A loader under way has lost its lease: it may have read what is old now.</remarks>
+    /// <summary>Invalidate a value</summary>
+    /// <remarks>
+    /// Deletes the cached value, so that the next client computes it again. A current loader loses its lease, because it may have read
+    /// outdated data.
+    /// </remarks>
     private static async Task<NoContent> RemoveAsync(
         NameInPath path,
         ReasonInQuery reason,
         KeyInHeader key,
-        Coordination coordination,
+        OnceRecipe once,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         var options = new ForceReleaseOptions
@@ -122,7 +139,7 @@ internal static class OnceEndpoints
             Reason = reason.Reason,
             Key = key.Request,
         };
-        await coordination.Once.RemoveAsync(path.Name, options, cancellation);
+        await once.RemoveAsync(path.Name, options, cancellationToken);
         return TypedResults.NoContent();
     }
 

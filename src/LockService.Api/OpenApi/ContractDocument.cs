@@ -3,12 +3,12 @@ using Swashbuckle.AspNetCore.Swagger;
 
 namespace LockService.Api.OpenApi;
 
-/// <summary>The contract as OpenAPI 3.1, generated from the routes when it is first asked for.</summary>
+/// <summary>The OpenAPI 3.1 document, generated from the routes on first use.</summary>
 internal sealed class ContractDocument(ISwaggerProvider swagger)
 {
     internal const string Name = "v1";
 
-    /// <summary>The version of the service, and of its contract.</summary>
+    /// <summary>The version of the service and of its API.</summary>
     internal static string Version { get; } = typeof(ContractDocument).Assembly.GetName().Version!.ToString(3);
 
     private readonly Lazy<(string Yaml, string Json)> _texts = new(() =>
@@ -30,7 +30,9 @@ internal sealed class ContractDocument(ISwaggerProvider swagger)
     }
 }
 
-/// <summary>Writes YAML that is read as it was meant: numbers in hexadecimal are text here, and readers take them for numbers unless they are quoted.</summary>
+/// <summary>
+/// Quotes strings that start with "0x", such as session ids. YAML parsers would otherwise read them as hexadecimal numbers.
+/// </summary>
 internal sealed class ContractYamlWriter(TextWriter text) : OpenApiYamlWriter(text)
 {
     public override void WriteValue(string value)

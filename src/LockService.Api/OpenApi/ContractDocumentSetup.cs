@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml;
@@ -5,24 +6,53 @@ using System.Xml.XPath;
 using LockService.Api.Access;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using Microsoft.Extensions.Options;
 using Microsoft.OpenApi;
+using Swashbuckle.AspNetCore.SwaggerGen;
 using Swashbuckle.AspNetCore.SwaggerUI;
 
 namespace LockService.Api.OpenApi;
 
-/// <summary>Sets up the document's generator and the page that shows it.</summary>
+/// <summary>Sets up the OpenAPI document generator and Swagger UI.</summary>
 internal static partial class ContractDocumentSetup
 {
-    private const string Description =
-        "Coordination over HTTP for programs in any language, kept in Apache ZooKeeper.\n\n"
-        + "Durations are integers in milliseconds, times RFC 3339 in UTC. Unknown members of a body are refused, and null is as good as left out. "
-        + "Every error is an RFC 9457 problem with a stable `code`; one answered with 4xx or 503 did not happen, only 504 leaves it open. "
-        + "`X-Request-Id` is echoed and `traceparent` honoured.";
+    private const string Description = $$"""
+        Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.
+
+        **Try it.** In Swagger UI, open each operation and press **Execute**. The example requests work as they are.
+
+        1. **Locks: acquire** grants the lock `report` for ten minutes, and returns a `leaseId` and a `fencingToken`. A second acquire gets `409`.
+        2. **Locks: renew** restarts the lease's TTL, and **release** frees the lock.
+        3. **Counters: increment** adds to a counter and returns the new value.
+        4. **Queues: enqueue** adds a message, **dequeue** leases it to you, and **ack** deletes it.
+
+        `{{Examples.LeasePlaceholder}}` in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received.
+
+        **Conventions.** Durations are integers in milliseconds, and timestamps are RFC 3339 in UTC. Unknown fields in a request body are rejected, and `null` means the same as an omitted field. Every error is an RFC 9457 problem with a stable `code`. After a 4xx or 503, the request was not applied. After a 504 the outcome is unknown: retry with the same `Idempotency-Key`. `X-Request-Id` is echoed, and `traceparent` is propagated.
+        """;
+
+    /// <summary>The operations that come first, in this order. All others follow in the order in which Program.cs maps them.</summary>
+    private static readonly string[] s_coreOperations =
+    [
+        "v1/locks/{name}/acquire",
+        "v1/locks/{name}/renew",
+        "v1/locks/{name}/release",
+        "v1/counters/{name}/increment",
+        "v1/queues/{name}/enqueue",
+        "v1/queues/{name}/dequeue",
+        "v1/queues/{name}/ack",
+    ];
 
     internal static void AddContractDocument(this WebApplicationBuilder builder)
     {
         builder.Services.AddEndpointsApiExplorer();
         builder.Services.AddSingleton<ContractDocument>();
+        builder
+            .Services.AddOptions<SwaggerGenOptions>()
+            .Configure<IOptions<ServerOptions>>(
+                (swagger, server) =>
+                    swagger.AddServer(new OpenApiServer { Url = server.Value.Prefix.HasValue ? server.Value.Prefix.Value : "/" })
+            );
         builder.Services.AddSwaggerGen(swagger =>
         {
             swagger.SwaggerDoc(
@@ -39,12 +69,11 @@ internal static partial class ContractDocumentSetup
             swagger.IncludeXmlComments(() => ReadComments(typeof(ContractDocument).Assembly));
             swagger.IncludeXmlComments(() => ReadComments(typeof(JsonText).Assembly));
             swagger.SupportNonNullableReferenceTypes();
-            // HEAD would be every operation's twin, and generated clients would have each twice.
+            // Omit HEAD, which would duplicate every read operation in generated clients.
             swagger.DocInclusionPredicate((_, operation) => operation.HttpMethod != HttpMethods.Head);
-            // Resources come in the order in which Program.cs maps them.
-            swagger.OrderActionsBy(_ => "");
-            swagger.AddServer(new OpenApiServer { Url = "/" });
-            // A key, or none where the service asks nobody who they are, or knows them by their certificate: generators of clients refuse a document that tells of that.
+            swagger.OrderActionsBy(operation => SortKeyOf(operation.RelativePath));
+            // Authentication is a bearer credential or none. Client certificates are not declared, because client generators reject
+            // documents with the mutualTLS scheme.
             swagger.AddSecurityDefinition(
                 "key",
                 new OpenApiSecurityScheme
@@ -56,13 +85,13 @@ internal static partial class ContractDocumentSetup
             );
             swagger.AddSecurityRequirement(document => new() { [new OpenApiSecuritySchemeReference("key", document)] = [] });
             swagger.AddSecurityRequirement(_ => []);
-            // A problem with members of its own is a Problem as well, for clients that treat all alike.
+            // Derive each specific problem from Problem, so that generated clients can handle all errors uniformly.
             swagger.UseAllOfForInheritance();
             swagger.SelectSubTypesUsing(type => type.Assembly.GetExportedTypes().Where(other => other.BaseType == type));
             swagger.MapType<JsonText>(() => new OpenApiSchema());
             swagger.MapType<AnyBody>(() => AnyBodyMetadata.Schema);
-            swagger.OperationFilter<OperationCompletion>();
-            swagger.SchemaFilter<SchemaCompletion>();
+            swagger.OperationFilter<OperationDetailsFilter>();
+            swagger.SchemaFilter<SchemaDetailsFilter>();
         });
     }
 
@@ -70,19 +99,36 @@ internal static partial class ContractDocumentSetup
         app.MapSwaggerUI("swagger", page =>
             {
                 page.DocumentTitle = "LockService";
-                page.SwaggerEndpoint("/openapi.json", "LockService");
+                page.SwaggerEndpoint("../openapi.json", "LockService");
                 page.EnableValidator(null);
-                page.DisplayRequestDuration();
-                // There are more operations than fit on a screen, or a phone.
-                page.DocExpansion(DocExpansion.None);
+                page.DocExpansion(DocExpansion.List);
+                page.DefaultModelsExpandDepth(0);
                 page.EnableFilter();
-                page.HeadContent = "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">";
+                page.EnableTryItOutByDefault();
+                page.EnableDeepLinking();
+                // SwaggerUiHead.html defines the plugin and the two functions.
+                page.HeadContent = ReadResource("SwaggerUiHead.html");
+                page.ConfigObject.Plugins = ["FoldCommonParts"];
+                page.UseRequestInterceptor("(request) => { return leaseIds.insert(request); }");
+                page.UseResponseInterceptor("(response) => { return leaseIds.remember(response); }");
             })
             .WithPermission(RouteAccess.Service, area: PublicArea.Document);
 
+    private static string SortKeyOf(string? path)
+    {
+        int index = Array.IndexOf(s_coreOperations, path);
+        return (index < 0 ? s_coreOperations.Length : index).ToString("D2", CultureInfo.InvariantCulture);
+    }
+
+    private static string ReadResource(string name)
+    {
+        using var reader = new StreamReader(typeof(ContractDocumentSetup).Assembly.GetManifestResourceStream(name)!);
+        return reader.ReadToEnd();
+    }
+
     /// <summary>
-    /// The comments of an assembly, each in one line: generators of clients drop the line breaks of a description, and join words that stood around
-    /// them.
+    /// Reads an assembly's XML comments with line breaks replaced by spaces. Client generators drop line breaks from descriptions, which
+    /// would join the adjacent words.
     /// </summary>
     private static XPathDocument ReadComments(Assembly assembly)
     {

@@ -2,17 +2,20 @@ using Swashbuckle.AspNetCore.SwaggerGen;
 
 namespace LockService.Api.OpenApi;
 
-/// <summary>The document's examples for the operations of one resource, which adds them to its group of routes.</summary>
-/// <param name="Name">A name for their paths.</param>
+/// <summary>The OpenAPI examples for one resource's operations. They are attached to the resource's route group as metadata.</summary>
+/// <param name="Name">The example resource name used in paths.</param>
 internal sealed record Examples(string Name)
 {
-    /// <summary>A lease that nobody has.</summary>
+    /// <summary>The lease id shown in example responses.</summary>
     internal const string Lease = "tNRVu0LiKB2FjTlGmqxuYA";
 
-    /// <summary>The bodies of requests by operation. Each succeeds as it stands, or would with a lease of the caller's own.</summary>
+    /// <summary>Stands for a lease ID in example requests. <c>SwaggerUiHead.html</c> replaces it with the last ID received.</summary>
+    internal const string LeasePlaceholder = "YOUR_LEASE_ID";
+
+    /// <summary>Request bodies by operation id. Each is valid as it is, except that lease ids must be replaced with real ones.</summary>
     internal IReadOnlyDictionary<string, string> Requests { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The bodies of successful answers by operation: JSON, or the beginning of a stream of events.</summary>
+    /// <summary>Successful response bodies by operation id: JSON, or the start of an event stream.</summary>
     internal IReadOnlyDictionary<string, string> Replies { get; init; } = new Dictionary<string, string>();
 
     internal static Examples Of(OperationFilterContext context) =>

@@ -1,12 +1,12 @@
 namespace LockService.Api.OpenApi;
 
-/// <summary>What the document says of a tag, which stands for one kind of resource.</summary>
+/// <summary>The OpenAPI description of a tag. There is one tag per kind of resource.</summary>
 internal sealed record TagDescription(string Text);
 
-/// <summary>Declares tags.</summary>
+/// <summary>Declares OpenAPI tags.</summary>
 internal static class TagDescriptionExtensions
 {
-    /// <summary>Puts the routes of a group under a tag. The document has the tags in the order of the routes.</summary>
+    /// <summary>Assigns a route group to a tag and describes the tag. Tags appear in the order in which their routes are mapped.</summary>
     internal static RouteGroupBuilder WithTag(this RouteGroupBuilder group, string name, string text) =>
         group.WithTags(name).WithMetadata(new TagDescription(text));
 }

@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Problems;
 
-/// <summary>410: the lease cannot be renewed, released or acknowledged any more.</summary>
-/// <param name="lost">The leases, where the answer about several tells them by name; null elsewhere.</param>
+/// <summary>410: the lease has ended, so it can no longer be renewed, released or acknowledged.</summary>
+/// <param name="lost">The lost lease ids, for endpoints whose successful response also lists them; otherwise null.</param>
 internal sealed class LeaseLost(IReadOnlyList<string>? lost = null)
     : ProblemResult(ProblemKind.LeaseLost, ProblemKind.LeaseLost.Example, new Problem { Lost = lost }),
         IEndpointMetadataProvider

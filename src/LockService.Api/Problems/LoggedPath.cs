@@ -1,15 +1,15 @@
 namespace LockService.Api.Problems;
 
-/// <summary>The path of a request as it may be written to logs.</summary>
+/// <summary>Produces a request path that is safe to log.</summary>
 internal static class LoggedPath
 {
-    /// <summary>The part of a path that names what the request is about, in every route that has it.</summary>
+    /// <summary>The route parameter that holds the resource's name.</summary>
     internal const string Name = "name";
 
-    /// <summary>The part of a path that is a secret, in every route that has it.</summary>
+    /// <summary>The route parameter that holds a lease id, which must never be logged.</summary>
     internal const string Secret = "leaseId";
 
-    /// <summary>The path, or the name of the route if it has a lease id in it.</summary>
+    /// <summary>Returns the path, or the route template if the path contains a lease id.</summary>
     internal static string Of(HttpContext context) =>
         context.Request.RouteValues.ContainsKey(Secret) && context.GetEndpoint() is RouteEndpoint route
             ? route.RoutePattern.RawText!

@@ -2,91 +2,95 @@ using LockService.Contracts;
 
 namespace LockService.Api.Problems;
 
-/// <summary>What is the same in every occurrence of a problem. Those that only one resource has are declared beside it.</summary>
-/// <param name="Code">The stable code.</param>
+/// <summary>
+/// The properties shared by all occurrences of one error. Errors specific to one resource are declared in that resource's folder.
+/// </summary>
+/// <param name="Code">The stable error code.</param>
 /// <param name="Status">The HTTP status.</param>
-/// <param name="Title">A few words.</param>
-/// <param name="Example">How an occurrence is explained, for the document.</param>
+/// <param name="Title">A short summary of the error.</param>
+/// <param name="Example">
+/// An example detail message for the OpenAPI document. Errors without variable parts also use it as their actual detail.
+/// </param>
 internal sealed record ProblemKind(string Code, int Status, string Title, string Example)
 {
-    /// <summary>The path that all types begin with.</summary>
+    /// <summary>The path prefix of every problem type.</summary>
     internal const string Address = "/problems/";
 
     internal static readonly ProblemKind InvalidRequest = new(
         ErrorCodes.InvalidRequest,
         400,
         "The request is malformed or out of range",
-        $"name {ResourceNames.Rule}"
+        "ttlMs must be an integer from 500 to 86400000, but is 3."
     )
     {
-        ExampleMembers = $$"""{ "errors": { "name": ["{{ResourceNames.Rule}}"] } }""",
+        ExampleFields = """{ "errors": { "ttlMs": ["must be an integer from 500 to 86400000, but is 3."] } }""",
     };
 
     internal static readonly ProblemKind ForbiddenHost = new(
         ErrorCodes.ForbiddenHost,
         403,
-        "The service has another name",
-        "'evil.example' is not a name of this service; the setting LockService:AllowedHosts adds names. Nothing was done."
+        "The host name is not allowed",
+        "The host 'evil.example' is not allowed. To allow it, add it to LockService:AllowedHosts."
     );
 
     internal static readonly ProblemKind ForbiddenOrigin = new(
         ErrorCodes.ForbiddenOrigin,
         403,
-        "Pages of this site may not ask",
-        "Web pages of 'https://evil.example' may not use this service; the setting LockService:AllowedOrigins lets them. Nothing was done."
+        "The origin is not allowed",
+        "Requests from the origin 'https://evil.example' are not allowed. To allow them, add it to LockService:AllowedOrigins."
     );
 
     internal static readonly ProblemKind Unauthenticated = new(
         ErrorCodes.Unauthenticated,
         401,
-        "The caller is unknown",
+        "Authentication is required",
         "The request needs a key or token: Authorization: Bearer <key>."
     );
 
     internal static readonly ProblemKind Forbidden = new(
         ErrorCodes.Forbidden,
         403,
-        "The caller may not do this",
+        "Permission denied",
         "You lack the permission 'use locks/report'."
     )
     {
         Record = typeof(ForbiddenProblem),
-        ExampleMembers = """{ "missing": "use locks/report" }""",
+        ExampleFields = """{ "missing": "use locks/report" }""",
     };
 
     internal static readonly ProblemKind NotFound = new(
         ErrorCodes.NotFound,
         404,
-        "There is nothing here",
-        "There is no counter 'invoices'; the first increment creates it."
+        "Not found",
+        "The counter 'invoices' does not exist. The first increment creates it."
     );
 
     internal static readonly ProblemKind MethodNotAllowed = new(
         ErrorCodes.MethodNotAllowed,
         405,
-        "The method is not allowed here",
-        "'/v1/locks/report' does not take PATCH, but DELETE, GET."
+        "Method not allowed",
+        "'/v1/locks/report' does not support PATCH. Allowed methods: DELETE, GET."
     );
 
     internal static readonly ProblemKind WrongKind = new(
         ErrorCodes.WrongKind,
         409,
-        "The name is in use for something else",
-        "The name holds something of another kind."
+        "The stored data cannot be read",
+        "The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it."
     );
 
     internal static readonly ProblemKind NameTaken = new(
         ErrorCodes.NameTaken,
         409,
-        "The name is another principal's",
-        "Another principal is 'worker-3' in 'workers'. Take a name of your own."
+        "The name is used by another principal",
+        "The name 'worker-3' in 'workers' is used by another principal. Choose a different name."
     );
 
     internal static readonly ProblemKind IdempotencyInProgress = new(
         ErrorCodes.IdempotencyInProgress,
         409,
-        "The first request with this key is still being served",
-        "The first request with this key is still being served."
+        "A request with this idempotency key is in progress",
+        "An earlier request with this idempotency key is still in progress. Retry later to get its result."
     )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
@@ -95,48 +99,48 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
     internal static readonly ProblemKind LimitMismatch = new(
         ErrorCodes.LimitMismatch,
         409,
-        "Others use another limit",
-        "The work of the group 'workers' is divided into 64 partitions, not into 32."
+        "The limit differs from the one in effect",
+        "The group 'workers' uses 64 partitions, but the request has 32."
     )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(LimitMismatchProblem),
-        ExampleMembers = """{ "limit": 64 }""",
+        ExampleFields = """{ "limit": 64 }""",
     };
 
     internal static readonly ProblemKind LeaseLost = new(
         ErrorCodes.LeaseLost,
         410,
         "The lease is lost",
-        "This lease has ended, was released, or never was."
+        "The lease has expired, was released or revoked, or never existed."
     );
 
     internal static readonly ProblemKind PreconditionFailed = new(
         ErrorCodes.PreconditionFailed,
         412,
-        "The precondition does not hold",
-        "The counter 'invoices' is not as If-Match or If-None-Match asks; it stays as it is."
+        "Precondition failed",
+        "The counter 'invoices' does not meet the If-Match or If-None-Match condition. It was not changed."
     );
 
     internal static readonly ProblemKind TooLarge = new(
         ErrorCodes.TooLarge,
         413,
         "The request is too large",
-        "The body has more than 1 MiB."
+        "The request body is larger than 1 MiB."
     );
 
     internal static readonly ProblemKind UnsupportedMediaType = new(
         ErrorCodes.UnsupportedMediaType,
         415,
-        "The body is not in a form that is taken here",
-        "The body must be JSON in UTF-8 and say so: Content-Type: application/json."
+        "Unsupported media type",
+        "The request body must be JSON in UTF-8, sent with Content-Type: application/json."
     );
 
     internal static readonly ProblemKind IdempotencyMismatch = new(
         ErrorCodes.IdempotencyMismatch,
         422,
-        "The key was used for another request",
-        "This key was used for another request. Take a new key for a new request."
+        "The idempotency key was used for a different request",
+        "This idempotency key was already used for a different request. Use a new key for each new request."
     );
 
     internal static readonly ProblemKind TooManyWaiters = new(
@@ -152,27 +156,27 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
     internal static readonly ProblemKind QuotaExceeded = new(
         ErrorCodes.QuotaExceeded,
         429,
-        "The quota is used up",
-        "There is no room for more waiting requests: 5000 of 5000 are in use. Nothing was done."
+        "Quota exceeded",
+        "The limit on connections is reached: 5000 of 5000 are in use. The request was not applied. To allow more, raise LockService:MaxConnections."
     )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(QuotaExceededProblem),
-        ExampleMembers = """{ "what": "waiting requests", "used": 5000, "limit": 5000 }""",
+        ExampleFields = """{ "what": "connections", "used": 5000, "limit": 5000, "setting": "LockService:MaxConnections" }""",
     };
 
     internal static readonly ProblemKind InternalError = new(
         ErrorCodes.InternalError,
         500,
-        "The service failed",
-        "The service failed in a way that was not foreseen; its log has the details."
+        "Internal server error",
+        "An unexpected error occurred. Search the service's log for the traceId."
     );
 
     internal static readonly ProblemKind StoreUnavailable = new(
         ErrorCodes.StoreUnavailable,
         503,
         "ZooKeeper is not available",
-        "ZooKeeper could not be reached in time. Nothing was done."
+        "ZooKeeper could not be reached in time. The request was not applied."
     )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
@@ -182,10 +186,10 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.Draining,
         503,
         "The instance is shutting down",
-        "This instance is shutting down; nothing was done."
+        "This instance is shutting down. The request was not applied."
     )
     {
-        // At once, for another instance. Not 0: whoever is sent to this one again must not spin.
+        // Another instance can serve the retry immediately. The short delay prevents a busy loop if the retry reaches this instance again.
         RetryAfter = TimeSpan.FromMilliseconds(100),
     };
 
@@ -193,21 +197,18 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.OutcomeUnknown,
         504,
         "The outcome is unknown",
-        "ZooKeeper's answer was lost: what was asked may have happened or not."
+        "ZooKeeper's response was lost, so the request may or may not have been applied. Retry with the same Idempotency-Key."
     );
 
-    /// <summary>Where the service says what a problem means: what RFC 9457 wants as its type.</summary>
+    /// <summary>The RFC 9457 problem type: the path at which the service explains this error.</summary>
     internal string Type { get; } = $"{Address}{Code}";
 
-    /// <summary>
-    /// When trying again may make sense, unless an occurrence knows better; null if it never does. Long enough for a broken connection to come
-    /// back, short enough for people.
-    /// </summary>
+    /// <summary>The default delay before a retry, which an occurrence may override. Null if there is no suggested delay.</summary>
     internal TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>The record that is written for it, with what only this kind tells.</summary>
+    /// <summary>The type of the response body, which may add fields to <see cref="Problem"/>.</summary>
     internal Type Record { get; init; } = typeof(Problem);
 
-    /// <summary>What the example has besides, as JSON; null for nothing.</summary>
-    internal string? ExampleMembers { get; init; }
+    /// <summary>A JSON object with the additional fields of the OpenAPI example, or null if there are none.</summary>
+    internal string? ExampleFields { get; init; }
 }

@@ -1,17 +1,24 @@
 namespace LockService.Api.Problems;
 
-/// <summary>Tells the document that an endpoint may answer with a problem. Results do so for themselves when a handler returns them.</summary>
-/// <param name="Kind">The problem.</param>
-/// <param name="Exception">The exception of the recipes that is this problem here; null for none.</param>
+/// <summary>
+/// Declares in the OpenAPI document that an endpoint can return an error. Result types in a handler's signature add it themselves.
+/// </summary>
+/// <param name="Kind">The error.</param>
+/// <param name="Exception">The recipe exception that this endpoint reports as the error, or null.</param>
 internal sealed record ProblemMetadata(ProblemKind Kind, Type? Exception = null);
 
-/// <summary>Says of an endpoint that requests may stay there for long: that they wait for something, or follow it.</summary>
+/// <summary>Marks an endpoint whose requests can stay open for a long time, because they wait or stream events.</summary>
 internal sealed record MayWait;
 
-/// <summary>Declares problems that come from outside the handlers: from reading the request, and from the problem mapper.</summary>
+/// <summary>
+/// Declares the errors that arise outside the handlers: in parameter binding, and from exceptions that the problem mapper translates.
+/// </summary>
 internal static class ProblemMetadataExtensions
 {
-    /// <summary>Declares what every endpoint may answer that asks ZooKeeper. Lists leave out what is of another kind.</summary>
+    /// <summary>
+    /// Declares the errors of every endpoint that uses ZooKeeper. List endpoints skip znodes of another kind, so they never return
+    /// wrong-kind.
+    /// </summary>
     internal static RouteGroupBuilder WithStoreProblems(this RouteGroupBuilder group)
     {
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
@@ -27,11 +34,11 @@ internal static class ProblemMetadataExtensions
         return group.WithProblems(ProblemKind.StoreUnavailable, ProblemKind.Draining);
     }
 
-    /// <summary>Declares what every endpoint may answer that reads a body and changes something.</summary>
+    /// <summary>Declares the errors of every endpoint that reads a request body and changes state.</summary>
     internal static RouteHandlerBuilder WithCommandProblems(this RouteHandlerBuilder endpoint) =>
         endpoint.WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType, ProblemKind.OutcomeUnknown);
 
-    /// <summary>Declares problems. Whoever can be told that there are too many waiters may become one.</summary>
+    /// <summary>Declares errors. An endpoint that can return too-many-waiters is also marked with <see cref="MayWait"/>.</summary>
     internal static TBuilder WithProblems<TBuilder>(this TBuilder builder, params ProblemKind[] kinds)
         where TBuilder : IEndpointConventionBuilder =>
         builder.WithMetadata([
@@ -39,7 +46,9 @@ internal static class ProblemMetadataExtensions
             .. kinds.Where(kind => kind == ProblemKind.TooManyWaiters).Select(_ => new MayWait()),
         ]);
 
-    /// <summary>Declares a problem that the recipes tell by an exception, whose message becomes the problem's detail.</summary>
+    /// <summary>
+    /// Declares an error that a recipe reports by throwing an exception. The exception's message becomes the problem's detail.
+    /// </summary>
     internal static RouteHandlerBuilder WithProblem<TException>(this RouteHandlerBuilder endpoint, ProblemKind kind)
         where TException : Exception => endpoint.WithMetadata(new ProblemMetadata(kind, typeof(TException)));
 }

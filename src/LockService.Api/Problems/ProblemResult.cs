@@ -2,23 +2,24 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using LockService.Contracts;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace LockService.Api.Problems;
 
-/// <summary>One occurrence of a problem, as an answer.</summary>
-/// <param name="kind">What is the same in every occurrence.</param>
-/// <param name="detail">This occurrence in one sentence.</param>
-/// <param name="members">A record with what only this kind tells; null for nothing.</param>
+/// <summary>An error response in the problem details format.</summary>
+/// <param name="kind">The error's code, status and title.</param>
+/// <param name="detail">An explanation of this occurrence.</param>
+/// <param name="members">A record with the error's additional fields, or null.</param>
 internal class ProblemResult(ProblemKind kind, string detail, Problem? members = null) : IResult
 {
     internal const string ContentType = "application/problem+json";
 
     internal ProblemKind Kind { get; } = kind;
 
-    /// <summary>When trying again may make sense; null if it never does, or at once.</summary>
+    /// <summary>The suggested delay before a retry, or null if there is none.</summary>
     internal TimeSpan? RetryAfter { get; init; } = kind.RetryAfter;
 
-    /// <summary>The operation of a transaction that was refused; null for anything else.</summary>
+    /// <summary>The index of the transaction operation that failed, or null outside a transaction.</summary>
     internal int? Index { get; set; }
 
     /// <inheritdoc/>
@@ -26,6 +27,12 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
     {
         HttpResponse response = httpContext.Response;
         httpContext.Features.Set(Kind);
+        if (Kind.Status >= StatusCodes.Status500InternalServerError)
+        {
+            // ASP.NET Core sets error.type only for unhandled exceptions, and this service turns every exception into a problem.
+            httpContext.Features.Get<IHttpMetricsTagsFeature>()?.Tags.Add(new("error.type", Kind.Code));
+        }
+
         response.StatusCode = Kind.Status;
         response.ContentType = ContentType;
         if (RetryAfter is { } wait)
@@ -33,7 +40,7 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
             response.Headers.RetryAfter = Math.Max(1, (long)Math.Ceiling(wait.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
         }
 
-        byte[] body = ToJson(TraceIdOf(httpContext));
+        byte[] body = ToJson(TraceIdOf(httpContext), httpContext.Request.PathBase);
         response.ContentLength = body.Length;
         if (!HttpMethods.IsHead(httpContext.Request.Method))
         {
@@ -41,11 +48,13 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
         }
     }
 
-    internal byte[] ToJson(string traceId)
+    /// <param name="traceId">The id under which the request appears in traces or logs.</param>
+    /// <param name="pathBase">The path prefix of the service, which the link in <c>type</c> must include.</param>
+    internal byte[] ToJson(string traceId, PathString pathBase)
     {
         Problem problem = (members ?? new Problem()) with
         {
-            Type = Kind.Type,
+            Type = pathBase.ToUriComponent() + Kind.Type,
             Title = Kind.Title,
             Status = Kind.Status,
             Detail = detail,
@@ -58,8 +67,8 @@ internal class ProblemResult(ProblemKind kind, string detail, Problem? members =
     }
 
     /// <summary>
-    /// The trace's id: of the activity if anybody listens to activities, else of the caller's <c>traceparent</c>, else the request's own
-    /// id, which is in the logs as well.
+    /// Returns the trace id of the current activity, or else of the client's <c>traceparent</c> header. Falls back to the request id, which
+    /// also appears in the logs.
     /// </summary>
     private static string TraceIdOf(HttpContext context)
     {

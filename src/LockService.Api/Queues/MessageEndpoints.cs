@@ -1,20 +1,21 @@
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Queues;
 using LockService.Recipes;
+using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Queues;
 
-/// <summary>What operators do with the messages of a queue.</summary>
+/// <summary>The endpoints with which operators inspect and manage a queue's messages.</summary>
 internal static class MessageEndpoints
 {
     internal static void MapMessages(this RouteGroupBuilder queues)
     {
         const string message = $"/{{name}}/messages/{{{MessageInPath.Parameter}}}";
-        queues.MapRead("/{name}/messages", ListAsync).WithName("listMessages");
-        queues.MapRead(message, GetAsync).WithName("getMessage");
+        queues.MapMethods("/{name}/messages", Methods.GetAndHead, ListAsync).WithName("listMessages");
+        queues.MapMethods(message, Methods.GetAndHead, GetAsync).WithName("getMessage");
         queues.MapPatch(message, ChangeAsync).WithName("changeMessage").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
         queues
             .MapDelete(message, RemoveAsync)
@@ -37,115 +38,121 @@ internal static class MessageEndpoints
             .TakingReasons();
     }
 
-    /// <summary>Look at messages</summary>
+    /// <summary>List messages</summary>
     /// <remarks>
-    /// Shows messages without leasing them, in the order in which they leave. `next` is what to give as `after` for the next page, null on the last
-    /// one; a page ends early when its bodies have more than 4 MiB. Lease ids are never shown.
+    /// Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A
+    /// page ends early once its bodies exceed 4 MiB. Lease ids are never included.
     /// </remarks>
-    private static async Task<Results<Answer<QueueMessagesReply>, QueueNotFound>> ListAsync(
+    private static async Task<Results<OkJson<QueueMessagesReply>, QueueNotFound>> ListAsync(
         NameInPath path,
         MessageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
-        Page<SeenMessage>? page = await coordination.Queues.Messages.ListAsync(
-            path.Name,
-            query.State,
-            query.After,
-            query.Limit,
-            cancellation
-        );
+        Page<SeenMessage>? page = await queues.Messages.ListAsync(path.Name, query.State, query.After, query.Limit, cancellationToken);
         return page is null
             ? new QueueNotFound(path.Name)
-            : JsonAnswer.Ok(new QueueMessagesReply([.. page.Items.Select(message => message.ToReply())], page.Next));
+            : JsonResults.Ok(new QueueMessagesReply([.. page.Items.Select(message => message.ToReply())], page.Next));
     }
 
-    /// <summary>Look at a message</summary>
-    /// <remarks>Whatever its state is, dead letters included. Tells who got it so far, and why they gave it back. Reflects every change acknowledged before.</remarks>
-    private static async Task<Results<Answer<QueueMessageReply>, MessageNotFound>> GetAsync(
+    /// <summary>Get a message</summary>
+    /// <remarks>
+    /// Returns a message in any state, including a dead letter, with its recent deliveries and their nack reasons. The response reflects
+    /// every change that was acknowledged before the request.
+    /// </remarks>
+    private static async Task<Results<OkJson<QueueMessageReply>, MessageNotFound>> GetAsync(
         NameInPath path,
         MessageInPath message,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Queues.Messages.FindAsync(path.Name, message.MessageId, cancellation) is { } found
-            ? JsonAnswer.Ok(found.ToReply())
+        await queues.Messages.FindAsync(path.Name, message.MessageId, cancellationToken) is { } found
+            ? JsonResults.Ok(found.ToReply())
             : new MessageNotFound(path.Name);
 
-    /// <summary>Deliver a message at another time</summary>
+    /// <summary>Change a message's delay or priority</summary>
     /// <remarks>
-    /// With `delayMs` now or later, also a dead letter, whose deliveries are then counted anew. With `priority` sooner or later than others. Answers with the
-    /// message as it is then; with 204 if somebody has processed it since.
+    /// `delayMs` reschedules the message; on a dead letter it also requeues the message and resets its delivery count. `priority` moves the
+    /// message to another priority. Returns the updated message, or 204 if a consumer has already processed it since the change. Fails with
+    /// `message-leased` while a consumer holds the message.
     /// </remarks>
-    private static async Task<Results<Answer<QueueMessageReply>, NoContent, MessageNotFound, MessageLeased>> ChangeAsync(
+    private static async Task<Results<OkJson<QueueMessageReply>, NoContent, MessageNotFound, MessageLeased>> ChangeAsync(
         Command<ChangeMessageRequest> command,
         MessageInPath message,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        QueueMessages messages = coordination.Queues.Messages;
+        QueueMessages messages = queues.Messages;
         (MessageChange change, string id) = await messages.ChangeAsync(
             command.Name,
             message.MessageId,
             delay,
             (int?)command.Body.Priority,
             command.Key,
-            cancellation
+            cancellationToken
         );
         return change switch
         {
             MessageChange.NotFound => new MessageNotFound(command.Name),
             MessageChange.Leased => new MessageLeased(),
-            _ => await messages.FindAsync(command.Name, id, cancellation) is { } changed
-                ? JsonAnswer.Ok(changed.ToReply())
+            _ => await messages.FindAsync(command.Name, id, cancellationToken) is { } changed
+                ? JsonResults.Ok(changed.ToReply())
                 : TypedResults.NoContent(),
         };
     }
 
-    /// <summary>Remove a message</summary>
-    /// <remarks>Whatever its state is. While a consumer has it only with `force`: their `ack` then finds the lease lost.</remarks>
+    /// <summary>Delete a message</summary>
+    /// <remarks>
+    /// Deletes a message in any state. Deleting a leased message requires `force=true`; the consumer's ack then reports the lease as lost.
+    /// </remarks>
     private static async Task<Results<NoContent, MessageNotFound, MessageLeased>> RemoveAsync(
         NameInPath path,
         MessageInPath message,
         ForceInQuery force,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Queues.Messages.RemoveAsync(path.Name, message.MessageId, force.IsForced, key.Request, cancellation) switch
+        await queues.Messages.RemoveAsync(path.Name, message.MessageId, force.IsForced, key.Request, cancellationToken) switch
         {
             MessageChange.NotFound => new MessageNotFound(path.Name),
             MessageChange.Leased => new MessageLeased(),
             _ => TypedResults.NoContent(),
         };
 
-    /// <summary>Put dead letters back</summary>
-    /// <remarks>Those named, or up to `max` of them, are ready again, at their old places and as if they had never been delivered.</remarks>
-    private static async Task<Results<Answer<RedriveReply>, QueueNotFound>> RedriveAsync(
+    /// <summary>Redrive dead letters</summary>
+    /// <remarks>
+    /// Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery
+    /// counts reset.
+    /// </remarks>
+    private static async Task<Results<OkJson<RedriveReply>, QueueNotFound>> RedriveAsync(
         Command<RedriveRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
-        long? redriven = await coordination.Queues.Messages.RedriveAsync(
+        long? redriven = await queues.Messages.RedriveAsync(
             command.Name,
             command.Body.MessageIds,
             command.Body.Max,
             command.Key,
-            cancellation
+            cancellationToken
         );
-        return redriven is { } count ? JsonAnswer.Ok(new RedriveReply(count)) : new QueueNotFound(command.Name);
+        return redriven is { } count ? JsonResults.Ok(new RedriveReply(count)) : new QueueNotFound(command.Name);
     }
 
-    /// <summary>Remove many messages</summary>
-    /// <remarks>All that are in the state when their turn comes. What consumers have stays, and so do the queue and its settings.</remarks>
-    private static async Task<Results<Answer<PurgeReply>, QueueNotFound>> PurgeAsync(
+    /// <summary>Purge messages</summary>
+    /// <remarks>
+    /// Deletes all messages in the given state. The purge is not atomic: each message's state is checked when the purge reaches it. Leased
+    /// messages, the queue and its settings are kept.
+    /// </remarks>
+    private static async Task<Results<OkJson<PurgeReply>, QueueNotFound>> PurgeAsync(
         Command<PurgeRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         MessageState? state = command.Body.State switch
@@ -155,7 +162,7 @@ internal static class MessageEndpoints
             PurgedState.Dead => MessageState.Dead,
             _ => null,
         };
-        long? purged = await coordination.Queues.Messages.PurgeAsync(command.Name, state, command.Key, cancellation);
-        return purged is { } count ? JsonAnswer.Ok(new PurgeReply(count)) : new QueueNotFound(command.Name);
+        long? purged = await queues.Messages.PurgeAsync(command.Name, state, command.Key, cancellationToken);
+        return purged is { } count ? JsonResults.Ok(new PurgeReply(count)) : new QueueNotFound(command.Name);
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.OpenApi;
 
 namespace LockService.Api.Queues;
 
-/// <summary>The id of a message from the path. What is none is not found.</summary>
+/// <summary>The message id in the path. It is not validated: a malformed id results in 404.</summary>
 internal readonly record struct MessageInPath(string MessageId) : IEndpointParameterMetadataProvider
 {
     internal const string Parameter = "messageId";

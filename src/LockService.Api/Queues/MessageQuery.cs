@@ -3,25 +3,24 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Queues;
 
-/// <summary>Which messages of a queue are to be shown.</summary>
-/// <param name="State">In which state.</param>
-/// <param name="Limit">1 to 1000 messages.</param>
-/// <param name="After">The id of the message behind which the page begins; empty for the first page.</param>
+/// <summary>The query parameters for listing a queue's messages.</summary>
+/// <param name="State">The state of the messages to list.</param>
+/// <param name="Limit">The page size, from 1 to 1,000.</param>
+/// <param name="After">The id of the last message on the previous page, or empty for the first page.</param>
 internal readonly partial record struct MessageQuery(MessageState State, int Limit, string After) : IEndpointParameterMetadataProvider
 {
     private const string StateParameter = "state";
 
-    /// <summary>What a message's id looks like; empty for none.</summary>
-    private const string Pattern = "^([0-9a-f]{16}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?)?$";
+    /// <summary>Matches a message id or the empty string.</summary>
+    private const string Pattern = "^([0-9a-f]{16}-[0-9a-f]{8}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?)?$";
 
-    /// <summary>The states in the words of the contract.</summary>
+    /// <summary>The API's names for the values of <see cref="MessageState"/>, in the same order.</summary>
     internal static readonly IReadOnlyList<string> States = ["ready", "delayed", "leased", "dead"];
 
     public static async ValueTask<MessageQuery> BindAsync(HttpContext context)
@@ -34,7 +33,7 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
             throw new ProblemException(new InvalidRequest(errors));
         }
 
-        await context.RequestServices.GetRequiredService<TakeTurnForLongAnswer>()(context);
+        await context.RequestServices.GetRequiredService<AcquireLargeResponseSlot>()(context);
         return found;
     }
 
@@ -46,14 +45,14 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
             Enum = [.. States.Select(one => (JsonNode)one)],
             Default = States[0],
         };
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, StateParameter, "In which state.", state));
+        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, StateParameter, "The state of the messages to list.", state));
         builder.Metadata.Add(PageQuery.DescribeLimit());
-        builder.Metadata.Add(new AnswersAtLength());
+        builder.Metadata.Add(new LargeResponseMetadata());
         builder.Metadata.Add(
             new ParameterMetadata(
                 ParameterLocation.Query,
                 PageQuery.AfterParameter,
-                "The message behind which to begin: `next` of the page before.",
+                "The pagination cursor: the `next` value of the previous page.",
                 new() { Type = JsonSchemaType.String, Pattern = Pattern }
             )
         );
@@ -75,7 +74,7 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
         string after = PageQuery.ReadOne(query, PageQuery.AfterParameter, errors) ?? "";
         if (!MessageId().IsMatch(after))
         {
-            errors.Add(PageQuery.AfterParameter, "must be the id of a message.");
+            errors.Add(PageQuery.AfterParameter, "must be a message id.");
         }
 
         return after;

@@ -2,25 +2,26 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Queues;
 using LockService.Recipes;
+using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Queues;
 
-/// <summary>Queues whose messages are leased and acknowledged.</summary>
+/// <summary>The endpoints for message queues.</summary>
 internal static class QueueEndpoints
 {
     public static void MapQueues(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder queues = routes
             .MapGroup("/v1/queues")
-            .WithTag("Queues", "Queues whose messages are leased and acknowledged.")
+            .WithTag("Queues", "Message queues with at-least-once delivery, priorities, delays and dead letters.")
             .WithMetadata(QueueExamples.All)
             .WithStoreProblems()
             .WithPermission("queues");
-        queues.MapRead("", ListAsync).WithName("listQueues");
-        queues.MapRead("/{name}", GetAsync).WithName("getQueue");
+        queues.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listQueues");
+        queues.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getQueue");
         queues.MapPut("/{name}", SetAsync).WithName("setQueue").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
         queues
             .MapDelete("/{name}", RemoveAsync)
@@ -37,18 +38,28 @@ internal static class QueueEndpoints
         queues
             .MapPost("/{name}/dequeue", DequeueAsync)
             .WithName("dequeueMessages")
-            .WithMetadata(new AnswersAtLength())
+            .WithMetadata(new LargeResponseMetadata())
             .WithCommandProblems()
             .WithProblems(ProblemKind.TooManyWaiters)
             .TakingIdempotencyKeys();
-        queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        queues
+            .MapPost("/{name}/ack", AckAsync)
+            .WithName("ackMessages")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
+        queues
+            .MapPost("/{name}/nack", NackAsync)
+            .WithName("nackMessages")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .BypassingConnectionLimits();
         queues
             .MapPost("/{name}/extend", ExtendAsync)
             .WithName("extendMessages")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
+            .BypassingConnectionLimits();
         queues
             .MapPost("/{name}/pause", PauseAsync)
             .WithName("pauseQueue")
@@ -69,71 +80,75 @@ internal static class QueueEndpoints
 
     /// <summary>List queues</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix`, each as it is read by itself. `next` is what to give as `after` for the next
-    /// page, null on the last one. Reflects every change acknowledged before; a queue that comes or goes meanwhile may be missing.
+    /// Returns up to `limit` queues whose names start with `prefix`, sorted by name, with their message counts and settings. To get the
+    /// next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request. A queue that is created
+    /// or deleted during the request may be missing.
     /// </remarks>
-    private static async Task<Answer<QueueListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    private static async Task<OkJson<QueueListReply>> ListAsync(PageQuery query, QueueRecipe queues, CancellationToken cancellationToken)
     {
         Page<QueueState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Queues.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => queues.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(new QueueListReply([.. page.Items.Select(queue => queue.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new QueueListReply([.. page.Items.Select(queue => queue.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
-    /// <summary>Read the state of a queue</summary>
+    /// <summary>Get a queue's message counts and settings</summary>
     /// <remarks>
-    /// Counts what is there, dead letters included. Reflects every change acknowledged before. The ETag is that of the settings, so that `If-None-Match` tells
-    /// whether these have changed.
+    /// The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match`
+    /// returns 304 even if the message counts have changed.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<QueueReply>, NotModified, QueueNotFound>> GetAsync(
+    private static async Task<Results<TaggedJson<QueueReply>, NotModified, QueueNotFound>> GetAsync(
         NameInPath path,
-        KnownTags known,
-        Coordination coordination,
-        CancellationToken cancellation
+        IfNoneMatchHeader known,
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
-        QueueState? queue = await coordination.Queues.GetAsync(path.Name, cancellation);
+        QueueState? queue = await queues.GetAsync(path.Name, cancellationToken);
         return queue is null ? new QueueNotFound(path.Name)
             : NotModified.IfKnown(known, queue.Version) is { } unchanged ? unchanged
             : Tagged(queue);
     }
 
-    /// <summary>Set the settings of a queue</summary>
+    /// <summary>Create or configure a queue</summary>
     /// <remarks>
-    /// Creates the queue if it does not exist. What is left out gets its default. Holds for messages that are there already, too. With `If-Match` only if the
-    /// present settings have one of the entity tags, or there is a queue (`*`); with `If-None-Match: *` only if there is none.
+    /// Replaces the queue's settings, and creates the queue if it does not exist. Omitted fields are reset to their defaults. The settings
+    /// also apply to messages that are already in the queue. Send the queue's `ETag` in `If-Match` to make the update conditional.
+    /// `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<QueueReply>, QueueChanged>> SetAsync(
+    private static async Task<Results<TaggedJson<QueueReply>, QueueChanged>> SetAsync(
         Command<SetQueueRequest> command,
         Preconditions conditions,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
-        QueueState? queue = await coordination.Queues.SetAsync(
+        QueueState? queue = await queues.SetAsync(
             command.Name,
             command.Body.ToRecipe(),
             conditions.ToCondition(),
             command.Key,
-            cancellation
+            cancellationToken
         );
         return queue is null ? new QueueChanged(command.Name) : Tagged(queue);
     }
 
-    /// <summary>Remove a queue</summary>
+    /// <summary>Delete a queue</summary>
     /// <remarks>
-    /// With all its messages, dead letters and settings. Leases on its messages end at once. The next message creates the queue again. With `If-Match` only if
-    /// the settings have one of the entity tags.
+    /// Deletes the queue with all its messages, dead letters and settings. Leases on its messages end immediately. The next enqueue creates
+    /// the queue again. Send `If-Match` to delete the queue only if its settings have not changed.
     /// </remarks>
     private static async Task<Results<NoContent, QueueNotFound, QueueChanged>> RemoveAsync(
         NameInPath path,
         Preconditions conditions,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellation) switch
+        await queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => new QueueNotFound(path.Name),
@@ -142,148 +157,156 @@ internal static class QueueEndpoints
 
     /// <summary>Pause a queue</summary>
     /// <remarks>
-    /// From the answer on it hands out no messages, on no instance, until it is resumed. It takes messages, and what consumers have they can acknowledge.
+    /// Once this request returns, no instance delivers messages from the queue until it is resumed. Producers can still enqueue, and
+    /// consumers can still acknowledge the messages that they hold.
     /// </remarks>
-    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> PauseAsync(
+    private static async Task<Results<OkJson<QueueReply>, QueueNotFound>> PauseAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Queues.PauseAsync(path.Name, pauses: true, key.Request, cancellation) is { } queue
-            ? JsonAnswer.Ok(queue.ToReply())
+        await queues.PauseAsync(path.Name, pauses: true, key.Request, cancellationToken) is { } queue
+            ? JsonResults.Ok(queue.ToReply())
             : new QueueNotFound(path.Name);
 
     /// <summary>Resume a queue</summary>
-    /// <remarks>It hands out messages again. Consumers that wait get them at once.</remarks>
-    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> ResumeAsync(
+    /// <remarks>Resumes delivery from a paused queue. Waiting consumers receive messages immediately.</remarks>
+    private static async Task<Results<OkJson<QueueReply>, QueueNotFound>> ResumeAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.Queues.PauseAsync(path.Name, pauses: false, key.Request, cancellation) is { } queue
-            ? JsonAnswer.Ok(queue.ToReply())
+        await queues.PauseAsync(path.Name, pauses: false, key.Request, cancellationToken) is { } queue
+            ? JsonResults.Ok(queue.ToReply())
             : new QueueNotFound(path.Name);
 
-    /// <summary>Put messages into a queue</summary>
+    /// <summary>Enqueue messages</summary>
     /// <remarks>
-    /// One message as `body` with what goes with it, or up to 100 as `messages`, all or none of them. A queue is created by its first message. One
-    /// that has `maxLength` messages takes no more.
+    /// Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with
+    /// `queue-full` if the queue would exceed its `maxLength`.
     /// </remarks>
-    private static async Task<CreatedAnswer<EnqueueReply>> EnqueueAsync(
+    private static async Task<CreatedJson<EnqueueReply>> EnqueueAsync(
         Command<EnqueueRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         EnqueueRequest request = command.Body;
-        Recipes.NewMessage[] messages = [.. request.All.Select(message => message.ToRecipe())];
-        IReadOnlyList<string> ids = await coordination.Queues.EnqueueAsync(command.Name, messages, command.Key, cancellation);
-        return JsonAnswer.Created(request.ToReply(ids));
+        Recipes.Queues.NewMessage[] messages = [.. request.All.Select(message => message.ToRecipe())];
+        IReadOnlyList<string> ids = await queues.EnqueueAsync(command.Name, messages, command.Key, cancellationToken);
+        return JsonResults.Created(request.ToReply(ids));
     }
 
-    /// <summary>Lease messages</summary>
+    /// <summary>Dequeue messages</summary>
     /// <remarks>
-    /// Leases the messages that are first: those of higher priority, then in the order they came, waiting for a first one within `waitMs`.
-    /// Acknowledge each when its work is done; one that is not acknowledged within `leaseMs` comes back at its old place. No message in time is an
-    /// empty list, not an error; `paused` then tells whether the queue is paused. Fewer than `max` come if their bodies have more than 4 MiB.
+    /// Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and
+    /// then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it.
+    /// A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered
+    /// again. The response has fewer than `max` messages if their bodies exceed 4 MiB.
     /// </remarks>
-    private static async Task<Answer<DequeueReply>> DequeueAsync(
+    private static async Task<OkJson<DequeueReply>> DequeueAsync(
         Command<DequeueRequest> command,
-        Coordination coordination,
+        QueueRecipe queues,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         DequeueRequest request = command.Body;
-        IReadOnlyList<LeasedMessage> messages = await coordination.Queues.DequeueAsync(
+        IReadOnlyList<LeasedMessage> messages = await queues.DequeueAsync(
             command.Name,
             (int)request.Max,
             TimeSpan.FromMilliseconds(request.WaitMs),
             TimeSpan.FromMilliseconds(request.LeaseMs),
             command.Key,
-            cancellation,
+            cancellationToken,
             context.Features.Get<CallerLiveness>(),
             request.Owner ?? CallerAddress.Of(context)
         );
-        return JsonAnswer.Ok(
-            new DequeueReply(
-                [.. messages.Select(message => message.ToReply())],
-                messages.Count > 0 ? null : coordination.Queues.IsPaused(command.Name)
-            )
+        return JsonResults.Ok(
+            new DequeueReply([.. messages.Select(message => message.ToReply())], messages.Count > 0 ? null : queues.IsPaused(command.Name))
         );
     }
 
     /// <summary>Acknowledge messages</summary>
-    /// <remarks>Removes the messages for good. Leases that had ended are listed as lost; if there is but one and it had ended, that is a 410 with the same list.</remarks>
-    private static async Task<Results<Answer<AckReply>, LeaseLost>> AckAsync(
+    /// <remarks>
+    /// Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that
+    /// lease has ended, the response is 410 `lease-lost`, with the same `lost` field.
+    /// </remarks>
+    private static async Task<Results<OkJson<AckReply>, LeaseLost>> AckAsync(
         Command<AckRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
-        IReadOnlyList<string> lost = await coordination.Queues.AckAsync(command.Name, leases, command.Key, cancellation);
-        return leases.Length == 1 && lost.Count == 1 ? new LeaseLost(lost) : JsonAnswer.Ok(new AckReply(leases.Length - lost.Count, lost));
+        IReadOnlyList<string> lost = await queues.AckAsync(command.Name, leases, command.Key, cancellationToken);
+        return leases.Length == 1 && lost.Count == 1 ? new LeaseLost(lost) : JsonResults.Ok(new AckReply(leases.Length - lost.Count, lost));
     }
 
-    /// <summary>Give messages back</summary>
+    /// <summary>Return messages to the queue (nack)</summary>
     /// <remarks>
-    /// The messages are ready again at their old places, at once or after `delayMs`; those that were delivered `maxDeliveries` times become dead
-    /// letters. The `reason` stays with them. Lost leases are returned as by ack.
+    /// Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue's backoff. Messages that
+    /// have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in
+    /// the same way as for ack.
     /// </remarks>
-    private static async Task<Results<Answer<NackReply>, LeaseLost>> NackAsync(
+    private static async Task<Results<OkJson<NackReply>, LeaseLost>> NackAsync(
         Command<NackRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await coordination.Queues.NackAsync(
+        IReadOnlyList<string> lost = await queues.NackAsync(
             command.Name,
             leases,
             delay,
             command.Key,
-            cancellation,
+            cancellationToken,
             command.Body.Reason
         );
-        return leases.Length == 1 && lost.Count == 1 ? new LeaseLost(lost) : JsonAnswer.Ok(new NackReply(leases.Length - lost.Count, lost));
+        return leases.Length == 1 && lost.Count == 1
+            ? new LeaseLost(lost)
+            : JsonResults.Ok(new NackReply(leases.Length - lost.Count, lost));
     }
 
-    /// <summary>Extend leases</summary>
-    /// <remarks>The leases begin anew and last `leaseMs`, counted from the sending of the request. Lost leases are returned as by ack.</remarks>
-    private static async Task<Results<Answer<ExtendReply>, LeaseLost>> ExtendAsync(
+    /// <summary>Extend message leases</summary>
+    /// <remarks>
+    /// Restarts each lease (the visibility timeout) for `leaseMs`, counted from when you sent this request. Ended leases are reported in
+    /// the same way as for ack.
+    /// </remarks>
+    private static async Task<Results<OkJson<ExtendReply>, LeaseLost>> ExtendAsync(
         Command<ExtendRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? lease = command.Body.LeaseMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await coordination.Queues.ExtendAsync(command.Name, leases, lease, command.Key, cancellation);
+        IReadOnlyList<string> lost = await queues.ExtendAsync(command.Name, leases, lease, command.Key, cancellationToken);
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)
-            : JsonAnswer.Ok(new ExtendReply(leases.Length - lost.Count, lost));
+            : JsonResults.Ok(new ExtendReply(leases.Length - lost.Count, lost));
     }
 
-    /// <summary>Follow a queue</summary>
+    /// <summary>Watch a queue</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `dead-lettered`, with the id of the message that was delivered too often. The first event is `resync` with the state of
-    /// the queue, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance
-    /// still knows it. The stream does not end.
+    /// Streams a `dead-lettered` server-sent event with the id of each message that becomes a dead letter, until you disconnect. A `resync`
+    /// event with the queue's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an
+    /// earlier stream; if the instance no longer has that event, it sends `resync`.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        QueueRecipe queues,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<QueueEvent> events = await coordination.Queues.Messages.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<QueueEvent> events = await queues.Messages.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 
-    private static TaggedAnswer<QueueReply> Tagged(QueueState queue) => new(queue.ToReply(), queue.Version);
+    private static TaggedJson<QueueReply> Tagged(QueueState queue) => new(queue.ToReply(), queue.Version);
 }

@@ -2,10 +2,10 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Queues;
 
-/// <summary>The document's examples about queues.</summary>
+/// <summary>OpenAPI examples for the queue endpoints.</summary>
 internal static class QueueExamples
 {
-    internal const string Message = "6d0e2c97b1f04a35-5-42";
+    internal const string Message = "6d0e2c97b1f04a35-7e3a91c4-5-42";
     private const string Delivery = $"c45762d307ab6fa7b4794dcc50f1ab6c-{Message}";
 
     private const string QueueReply = """
@@ -23,22 +23,22 @@ internal static class QueueExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["enqueueMessages"] = """{ "body": { "invoice": 1017 }, "priority": 5, "deduplicationKey": "invoice-1017" }""",
-            ["dequeueMessages"] = """{ "max": 1, "waitMs": 0, "leaseMs": 30000, "owner": "mailer-2" }""",
-            ["ackMessages"] = $$"""{ "leaseIds": ["{{Delivery}}"] }""",
-            ["nackMessages"] = $$"""{ "leaseIds": ["{{Delivery}}"], "delayMs": 5000, "reason": "no such address" }""",
+            ["enqueueMessages"] = """{ "body": { "invoice": 1017 }, "priority": 5 }""",
+            ["dequeueMessages"] = """{ "max": 1, "waitMs": 0, "leaseMs": 600000, "owner": "mailer-2" }""",
+            ["ackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"] }""",
+            ["nackMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "delayMs": 5000, "reason": "no such address" }""",
             ["setQueue"] = """{ "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000 }""",
             ["redriveMessages"] = """{ "max": 1000 }""",
             ["purgeMessages"] = """{ "state": "dead" }""",
             ["changeMessage"] = """{ "delayMs": 0 }""",
-            ["extendMessages"] = $$"""{ "leaseIds": ["{{Delivery}}"], "leaseMs": 60000 }""",
+            ["extendMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "leaseMs": 600000 }""",
         },
         Replies = new Dictionary<string, string>
         {
             ["enqueueMessages"] = $$"""{ "messageId": "{{Message}}" }""",
             ["dequeueMessages"] = $$"""
                 { "messages": [{ "messageId": "{{Message}}", "leaseId": "{{Delivery}}", "body": { "invoice": 1017 }, "priority": 5, "deliveryCount": 1,
-                  "enqueuedAt": "2026-01-31T09:15:00.000Z", "leaseMs": 30000 }] }
+                  "enqueuedAt": "2026-01-31T09:15:00.000Z", "leaseMs": 600000 }] }
                 """,
             ["ackMessages"] = """{ "acked": 1, "lost": [] }""",
             ["nackMessages"] = """{ "nacked": 1, "lost": [] }""",

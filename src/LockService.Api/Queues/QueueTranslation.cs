@@ -1,13 +1,15 @@
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Contracts.Queues;
 using LockService.Recipes;
+using LockService.Recipes.Queues;
 
 namespace LockService.Api.Queues;
 
-/// <summary>Queues, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps between the recipes' queue types and the API's request and response types.</summary>
 internal static class QueueTranslation
 {
-    internal static Recipes.NewMessage ToRecipe(this Contracts.NewMessage message) =>
+    internal static Recipes.Queues.NewMessage ToRecipe(this Contracts.Queues.NewMessage message) =>
         new(message.Body.Utf8)
         {
             Priority = (int)message.Priority,
@@ -17,7 +19,7 @@ internal static class QueueTranslation
             GroupId = message.GroupId,
         };
 
-    /// <summary>The ids as the request wants them: one, or one for each of its messages.</summary>
+    /// <summary>Returns one id for a single message, or a list of ids for a batch.</summary>
     internal static EnqueueReply ToReply(this EnqueueRequest request, IReadOnlyList<string> ids) =>
         request.Messages is null ? new EnqueueReply(ids[0]) : new EnqueueReply(MessageIds: ids);
 
@@ -28,8 +30,8 @@ internal static class QueueTranslation
             MaxDeliveries = (int)request.MaxDeliveries,
             Backoff = TimeSpan.FromMilliseconds(request.BackoffMs),
             MaxBackoff = TimeSpan.FromMilliseconds(request.MaxBackoffMs),
-            OnDeadLetter = (Recipes.DeadLetterEffect)request.OnDeadLetter,
-            Deduplicate = (Recipes.DeduplicationScope)request.Deduplicate,
+            OnDeadLetter = (Recipes.Queues.DeadLetterEffect)request.OnDeadLetter,
+            Deduplicate = (Recipes.Queues.DeduplicationScope)request.Deduplicate,
             DeduplicationWindow = TimeSpan.FromMilliseconds(request.DeduplicationWindowMs),
         };
 
@@ -46,7 +48,9 @@ internal static class QueueTranslation
         );
 
     internal static EventStream ToStream(this Subscription<QueueEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static SentEvent ToSent(QueueEvent one) =>
         one.State is { } state
@@ -63,8 +67,8 @@ internal static class QueueTranslation
             settings.MaxDeliveries,
             settings.Backoff.ToMilliseconds(),
             settings.MaxBackoff.ToMilliseconds(),
-            (Contracts.DeadLetterEffect)settings.OnDeadLetter,
-            (Contracts.DeduplicationScope)settings.Deduplicate,
+            (Contracts.Queues.DeadLetterEffect)settings.OnDeadLetter,
+            (Contracts.Queues.DeduplicationScope)settings.Deduplicate,
             settings.DeduplicationWindow.ToMilliseconds()
         );
 
@@ -79,13 +83,14 @@ internal static class QueueTranslation
             [
                 .. message.Deliveries.Select(delivery => new DeliveryReply(
                     DateTimeOffset.FromUnixTimeMilliseconds(delivery.AtMs),
-                    (Contracts.DeliveryEnd)delivery.Ended,
+                    (Contracts.Queues.DeliveryEnd)delivery.Ended,
                     delivery.Owner,
                     delivery.Reason
                 )),
             ],
             message.GroupId,
-            message.AvailableAt
+            message.AvailableAt,
+            message.ScheduledAt
         );
 
     internal static MessageReply ToReply(this LeasedMessage message) =>
@@ -96,6 +101,7 @@ internal static class QueueTranslation
             message.Priority,
             message.DeliveryCount,
             message.EnqueuedAt,
-            message.Lease.ToMilliseconds()
+            message.Lease.ToMilliseconds(),
+            message.ScheduledAt
         );
 }

@@ -2,20 +2,21 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.RateLimits;
 using LockService.Recipes;
+using LockService.Recipes.RateLimits;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.RateLimits;
 
-/// <summary>Rate limits that hold over all instances.</summary>
+/// <summary>The routes of rate limits.</summary>
 internal static class RateLimitEndpoints
 {
     public static void MapRateLimits(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder limits = routes
             .MapGroup("/v1/rate-limits")
-            .WithTag("Rate limits", "How often something may happen, over all instances.")
+            .WithTag("Rate limits", "Sliding windows, token buckets and calendar quotas across all instances.")
             .WithMetadata(RateLimitExamples.All)
             .WithStoreProblems()
             .WithPermission("rate-limits");
@@ -34,8 +35,8 @@ internal static class RateLimitEndpoints
             .TakingIdempotencyKeys()
             .WithMetadata(RateLimitHeaders.All);
         limits.MapPost("/{name}/give-back", GiveBackAsync).WithName("giveBackRateLimit").WithCommandProblems().TakingIdempotencyKeys();
-        limits.MapRead("/{name}", GetAsync).WithName("getRateLimit");
-        limits.MapRead("", ListAsync).WithName("listRateLimits");
+        limits.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getRateLimit");
+        limits.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listRateLimits");
         limits
             .MapDelete("/{name}", RemoveAsync)
             .WithName("resetRateLimit")
@@ -44,93 +45,104 @@ internal static class RateLimitEndpoints
             .TakingReasons();
     }
 
-    /// <summary>Take from a rate limit</summary>
+    /// <summary>Take tokens from a rate limit</summary>
     /// <remarks>
-    /// No window of `windowMs` has more than `limit`, wherever it begins, over all instances. With `period` the windows are the days or months of `timeZone`. With
-    /// `burst` the limit refills steadily, `limit` each `windowMs`, up to `burst`: any window then has at most `limit` + `burst`. The figures of each request count, so
-    /// a raised limit helps at once; what was taken stays when they change. Nothing has to be set up. `cost: 0` only looks. Disconnecting while waiting gives back what was taken, unless the request has a key, or others wait behind it.
+    /// Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted
+    /// in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With
+    /// `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit
+    /// needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client
+    /// disconnects while waiting, its tokens are returned, unless the request has an idempotency key or other clients are waiting behind
+    /// it.
     /// </remarks>
-    private static async Task<Results<Answer<TakeRateLimitReply>, RateLimited>> TakeAsync(
+    private static async Task<Results<OkJson<TakeRateLimitReply>, RateLimited>> TakeAsync(
         Command<TakeRateLimitRequest> command,
-        Coordination coordination,
+        RateLimitRecipe rateLimits,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         TakeOptions options = command.Body.ToOptions();
-        TakeResult taken = await coordination.RateLimits.TakeAsync(command.Name, options, command.Key, cancellation);
+        TakeResult taken = await rateLimits.TakeAsync(command.Name, options, command.Key, cancellationToken);
         RateLimitHeaders.Set(context.Response, [(taken, options)]);
-        return taken.IsAllowed ? JsonAnswer.Ok(taken.ToReply()) : new RateLimited(taken);
+        return taken.IsAllowed ? JsonResults.Ok(taken.ToReply()) : new RateLimited(taken);
     }
 
-    /// <summary>Take from several rate limits</summary>
-    /// <remarks>From all of them, or from none. The problem of a refusal names the first one that has not enough.</remarks>
-    private static async Task<Results<Answer<TakeRateLimitsReply>, RateLimited>> TakeAllAsync(
+    /// <summary>Take tokens from several rate limits</summary>
+    /// <remarks>Takes from all limits or from none. A 429 names the first limit that has too few tokens.</remarks>
+    private static async Task<Results<OkJson<TakeRateLimitsReply>, RateLimited>> TakeAllAsync(
         NamelessCommand<TakeRateLimitsRequest> command,
-        Coordination coordination,
+        RateLimitRecipe rateLimits,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        (string Name, TakeOptions Options)[] limits = [.. command.Body.Limits.Select(one => (one.Name, one.WithoutName.ToOptions()))];
-        IReadOnlyList<TakeResult> taken = await coordination.RateLimits.TakeAllAsync(limits, command.Key, cancellation);
+        (string Name, TakeOptions Options)[] limits = command.Body.ToOptions();
+        IReadOnlyList<TakeResult> taken = await rateLimits.TakeAllAsync(limits, command.Key, cancellationToken);
         RateLimitHeaders.Set(context.Response, taken.Zip(limits, (result, one) => (result, one.Options)));
-        return taken.FirstOrDefault(one => !one.IsAllowed) is { } refused
-            ? new RateLimited(refused)
-            : JsonAnswer.Ok(new TakeRateLimitsReply([.. taken.Select(one => one.ToReply())]));
+        return taken.FirstOrDefault(one => !one.IsAllowed) is { } rejected
+            ? new RateLimited(rejected)
+            : JsonResults.Ok(new TakeRateLimitsReply([.. taken.Select(one => one.ToReply())]));
     }
 
-    /// <summary>Give back to a rate limit</summary>
-    /// <remarks>What was taken and not used can be taken again, at once, by those who wait first. More than what was taken does no harm.</remarks>
+    /// <summary>Return tokens to a rate limit</summary>
+    /// <remarks>
+    /// Makes tokens that you took but did not use available again, to waiters first. Returning more tokens than currently count against the
+    /// limit has no further effect.
+    /// </remarks>
     private static async Task<NoContent> GiveBackAsync(
         Command<GiveBackRateLimitRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        RateLimitRecipe rateLimits,
+        CancellationToken cancellationToken
     )
     {
-        await coordination.RateLimits.GiveBackAsync(command.Name, command.Body.Cost, command.Key, cancellation);
+        await rateLimits.GiveBackAsync(command.Name, command.Body.Cost, command.Key, cancellationToken);
         return TypedResults.NoContent();
     }
 
-    /// <summary>Read a rate limit</summary>
-    /// <remarks>Linearizable; under the figures of the last request. A limit that is full is forgotten after a while, and is 404 then.</remarks>
-    private static async Task<Results<Answer<RateLimitReply>, RateLimitNotFound>> GetAsync(
+    /// <summary>Get a rate limit</summary>
+    /// <remarks>
+    /// Returns the limit's state under the parameters of the last successful take. The read is linearizable. An idle limit is eventually
+    /// deleted and then returns 404.
+    /// </remarks>
+    private static async Task<Results<OkJson<RateLimitReply>, RateLimitNotFound>> GetAsync(
         NameInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
+        RateLimitRecipe rateLimits,
+        CancellationToken cancellationToken
     ) =>
-        await coordination.RateLimits.GetAsync(path.Name, cancellation) is { } limit
-            ? JsonAnswer.Ok(limit.ToReply())
+        await rateLimits.GetAsync(path.Name, cancellationToken) is { } limit
+            ? JsonResults.Ok(limit.ToReply())
             : new RateLimitNotFound(path.Name);
 
     /// <summary>List rate limits</summary>
     /// <remarks>
-    /// Those from which something was taken lately, sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for
-    /// the next page, null on the last one.
+    /// Returns one page of the rate limits whose names start with `prefix`, sorted by name. A rate limit exists from its first take until
+    /// shortly after all of its tokens are available again. For the next page, send the response's `next` as the `after` parameter.
     /// </remarks>
-    private static async Task<Answer<RateLimitListReply>> ListAsync(
+    private static async Task<OkJson<RateLimitListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        RateLimitRecipe rateLimits,
+        CancellationToken cancellationToken
     )
     {
         Page<RateLimitState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.RateLimits.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => rateLimits.ListAsync(prefix, after, limit, cancellationToken),
             limit => limit.Name
         );
-        return JsonAnswer.Ok(new RateLimitListReply([.. page.Items.Select(limit => limit.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new RateLimitListReply([.. page.Items.Select(limit => limit.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
-    /// <summary>Forget what was taken from a rate limit</summary>
-    /// <remarks>It is full then. Those who wait have their turns sooner, in the same order, and get it first. Also answered with 204 if it was full before.</remarks>
+    /// <summary>Reset a rate limit</summary>
+    /// <remarks>Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.</remarks>
     private static async Task<NoContent> RemoveAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        RateLimitRecipe rateLimits,
+        CancellationToken cancellationToken
     )
     {
-        await coordination.RateLimits.RemoveAsync(path.Name, key.Request, cancellation);
+        await rateLimits.RemoveAsync(path.Name, key.Request, cancellationToken);
         return TypedResults.NoContent();
     }
 }

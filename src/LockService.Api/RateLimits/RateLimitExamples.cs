@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.RateLimits;
 
-/// <summary>The document's examples about rate limits.</summary>
+/// <summary>The OpenAPI examples for rate limits.</summary>
 internal static class RateLimitExamples
 {
     private const string Taken = """{ "name": "mail", "allowed": true, "remaining": 99, "retryAfterMs": 0, "resetMs": 60000 }""";

@@ -1,6 +1,5 @@
-using System.Globalization;
 using System.Text;
-using LockService.Recipes;
+using LockService.Recipes.RateLimits;
 
 namespace LockService.Api.RateLimits;
 
@@ -10,37 +9,49 @@ internal static class RateLimitHeaders
     private const string Left = "RateLimit";
     private const string Policy = "RateLimit-Policy";
 
-    /// <summary>For the document.</summary>
+    /// <summary>
+    /// Limits beyond this header length appear only in the body. nginx replaces a response whose headers exceed 4 KiB with a 502, although the
+    /// tokens have been taken.
+    /// </summary>
+    private const int MaxLength = 1024;
+
+    /// <summary>The descriptions for the OpenAPI document.</summary>
     internal static readonly object[] All =
     [
-        new HeaderMetadata(Left, "By limit what is left (`r`), and in how many seconds it is full again (`t`)."),
-        new HeaderMetadata(Policy, "By limit how much may be taken (`q`) in how many seconds (`w`, left out for periods of the calendar)."),
+        new HeaderMetadata(Left, "For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`)."),
+        new HeaderMetadata(Policy, "For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods)."),
     ];
 
     internal static void Set(HttpResponse response, IEnumerable<(TakeResult Result, TakeOptions Options)> taken)
     {
-        response.Headers[Left] = string.Join(
-            ", ",
-            taken.Select(one =>
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"\"{Quoted(one.Result.Name)}\";r={one.Result.Remaining};t={Seconds(one.Result.Reset)}"
-                )
-            )
-        );
-        response.Headers[Policy] = string.Join(
-            ", ",
-            taken.Select(one =>
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"\"{Quoted(one.Result.Name)}\";q={one.Options.Limit}{(one.Options.Period is null ? $";w={Seconds(one.Options.Window)}" : "")}"
-                )
-            )
-        );
+        var remaining = new List<string>();
+        var policies = new List<string>();
+        int length = 0;
+        foreach ((TakeResult result, TakeOptions options) in taken)
+        {
+            string name = Quote(result.Name);
+            string window = options.Period is null ? $";w={Seconds(options.Window)}" : "";
+            string policy = $"{name};q={options.Limit}{window}";
+            length += policy.Length + ", ".Length;
+            if (length > MaxLength)
+            {
+                break;
+            }
+
+            remaining.Add($"{name};r={result.Remaining};t={Seconds(result.Reset)}");
+            policies.Add(policy);
+        }
+
+        response.Headers[Left] = string.Join(", ", remaining);
+        response.Headers[Policy] = string.Join(", ", policies);
     }
 
-    /// <summary>Headers are ASCII. Other names are escaped as in a path; within ASCII names need no escape in quotes.</summary>
-    private static string Quoted(string name) => Ascii.IsValid(name) ? name : Uri.EscapeDataString(name);
+    /// <summary>Writes a name as a structured-field string (RFC 9651). A name that cannot appear there literally is percent-encoded, as in a path.</summary>
+    private static string Quote(string name)
+    {
+        bool isLiteral = Ascii.IsValid(name) && !name.AsSpan().ContainsAny('"', '\\', '%');
+        return $"\"{(isLiteral ? name : Uri.EscapeDataString(name))}\"";
+    }
 
     private static long Seconds(TimeSpan time) => (long)Math.Ceiling(time.TotalSeconds);
 }

@@ -1,23 +1,32 @@
-using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Api.Problems;
+using LockService.Api.Requests;
+using LockService.Contracts.RateLimits;
+using LockService.Recipes.Calendars;
+using LockService.Recipes.RateLimits;
 
 namespace LockService.Api.RateLimits;
 
-/// <summary>Rate limits, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Translates rate limits between the contract and the recipe.</summary>
 internal static class RateLimitTranslation
 {
-    internal static TakeOptions ToOptions(this TakeRateLimitRequest request) =>
-        new()
-        {
-            Cost = request.Cost,
-            Limit = request.Limit!.Value,
-            Window = TimeSpan.FromMilliseconds(request.WindowMs ?? 0),
-            Period = request.Period is { } period
-                ? CalendarPeriod.Of(period, request.TimeZone ?? TakeRateLimitRequest.DefaultTimeZone)
-                : null,
-            Burst = request.Burst,
-            Wait = TimeSpan.FromMilliseconds(request.WaitMs),
-        };
+    /// <exception cref="ProblemException">The time zone is unknown.</exception>
+    internal static TakeOptions ToOptions(this TakeRateLimitRequest request)
+    {
+        var errors = new RequestErrors();
+        TakeOptions options = ToOptions(request, "timeZone", errors);
+        return errors.None ? options : throw new ProblemException(new InvalidRequest(errors));
+    }
+
+    /// <exception cref="ProblemException">A time zone is unknown.</exception>
+    internal static (string Name, TakeOptions Options)[] ToOptions(this TakeRateLimitsRequest request)
+    {
+        var errors = new RequestErrors();
+        (string, TakeOptions)[] limits =
+        [
+            .. request.Limits.Select((limit, i) => (limit.Name, ToOptions(limit.WithoutName, $"limits[{i}].timeZone", errors))),
+        ];
+        return errors.None ? limits : throw new ProblemException(new InvalidRequest(errors));
+    }
 
     internal static TakeRateLimitReply ToReply(this TakeResult taken) =>
         new(taken.Name, taken.IsAllowed, taken.Remaining, taken.RetryAfter.ToMilliseconds(), taken.Reset.ToMilliseconds());
@@ -31,6 +40,19 @@ internal static class RateLimitTranslation
             limit.Remaining,
             limit.Reset.ToMilliseconds(),
             limit.Period?.Name,
-            limit.Period?.Zone.Id
+            limit.Period?.TimeZone
         );
+
+    private static TakeOptions ToOptions(TakeRateLimitRequest request, string timeZoneField, RequestErrors errors) =>
+        new()
+        {
+            Cost = request.Cost,
+            Limit = request.Limit!.Value,
+            Window = TimeSpan.FromMilliseconds(request.WindowMs ?? 0),
+            Period = request.Period is { } period
+                ? CalendarPeriod.Of(period, errors.CanonicalTimeZone(timeZoneField, request.TimeZone))
+                : null,
+            Burst = request.Burst,
+            Wait = TimeSpan.FromMilliseconds(request.WaitMs),
+        };
 }

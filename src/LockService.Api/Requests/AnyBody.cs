@@ -1,35 +1,39 @@
 using System.Reflection;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using LockService.Api.Problems;
 using LockService.Contracts;
+using LockService.Contracts.Validation;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.Net.Http.Headers;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>A request whose body may be anything, and is kept as it is.</summary>
-/// <param name="Name">What the path names.</param>
+/// <summary>Binds a request whose body is stored verbatim, whatever its content type.</summary>
+/// <param name="Name">The resource's name from the path.</param>
 /// <param name="Bytes">The body.</param>
-/// <param name="ContentType">What the caller says that it is; if it says nothing, JSON if it can be read as such.</param>
-/// <param name="Key">Under which key the request may be repeated; null for none.</param>
+/// <param name="ContentType">The request's Content-Type. If it has none: JSON if the body parses as JSON, and otherwise binary.</param>
+/// <param name="Key">The request's idempotency key, or null if it has none.</param>
 internal readonly record struct AnyBody(string Name, byte[] Bytes, string ContentType, KeyedRequest? Key)
     : IEndpointParameterMetadataProvider
 {
-    private const int MaxTypeLength = 200;
-
     private const string Identity = "identity";
+
+    private static readonly TextAttribute s_typeFormat = new(200);
 
     private static readonly ProblemResult s_encoded = new(
         ProblemKind.UnsupportedMediaType,
-        "The body is kept as it comes, and its readers are not told of a Content-Encoding: send it without one."
+        "Content-Encoding is not supported, because the body is stored verbatim and returned without that header. Send the body "
+            + "unencoded."
     );
 
     private static readonly ProblemResult s_tooLarge = new(
         ProblemKind.TooLarge,
-        $"The body has more than {Recipes.Configuration.MaxBodyBytes / 1024 / 1024} MiB."
+        $"The request body is larger than {Recipes.Configuration.ConfigurationRecipe.MaxBodyBytes / 1024 / 1024} MiB."
     );
 
     public static async ValueTask<AnyBody> BindAsync(HttpContext context)
@@ -37,9 +41,10 @@ internal readonly record struct AnyBody(string Name, byte[] Bytes, string Conten
         var errors = new RequestErrors();
         string name = NameInPath.Read(context, errors);
         string? type = context.Request.ContentType;
-        if (type is not null)
+        if (type is not null && errors.Validate(HeaderNames.ContentType, type, s_typeFormat) && !Ascii.IsValid(type))
         {
-            errors.RequireText("Content-Type", type, MaxTypeLength);
+            // The value is stored and returned as a response header, and Kestrel only writes ASCII in headers.
+            errors.Add(HeaderNames.ContentType, $"must be ASCII, but is {ValidationErrors.Quote(type)}.");
         }
 
         if (!errors.None)
@@ -52,7 +57,12 @@ internal readonly record struct AnyBody(string Name, byte[] Bytes, string Conten
             throw new ProblemException(s_encoded);
         }
 
-        byte[] bytes = await BodyBytes.CopyAsync(context.Request, Recipes.Configuration.MaxBodyBytes, s_tooLarge, context.RequestAborted);
+        byte[] bytes = await BodyBytes.CopyAsync(
+            context.Request,
+            Recipes.Configuration.ConfigurationRecipe.MaxBodyBytes,
+            s_tooLarge,
+            context.RequestAborted
+        );
         KeyedRequest? key = null;
         if (context.Request.Headers.ContainsKey(IdempotencyKey.Header))
         {
@@ -66,34 +76,44 @@ internal readonly record struct AnyBody(string Name, byte[] Bytes, string Conten
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new AnyBodyMetadata());
 
-    /// <summary>Whether the bytes are one JSON value in UTF-8, nested no more deeply than that.</summary>
-    internal static bool IsJson(ReadOnlyMemory<byte> bytes, int maxDepth = ContractJson.MaxDepth)
+    /// <summary>
+    /// Whether the bytes are exactly one JSON value that can be embedded in a response: valid UTF-8, no unpaired surrogate escapes (on which strict
+    /// parsers reject the whole response), and nested at most <paramref name="maxDepth"/> levels.
+    /// </summary>
+    internal static bool IsJson(ReadOnlySpan<byte> bytes, int maxDepth = ContractJson.MaxDepth)
     {
-        if (!Utf8.IsValid(bytes.Span))
+        // Utf8JsonReader checks the content of a string only when the string is read.
+        if (bytes.IsEmpty || !Utf8.IsValid(bytes))
         {
-            // The reader looks at the text between quotes only when somebody wants it.
             return false;
         }
 
         try
         {
-            var reader = new Utf8JsonReader(bytes.Span, new JsonReaderOptions { MaxDepth = maxDepth });
-            return reader.Read() && reader.TrySkip() && !reader.Read();
+            var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { MaxDepth = maxDepth });
+            while (reader.Read())
+            {
+                if (reader.ValueIsEscaped && reader.ValueSpan.IndexOf("\\u"u8) >= 0)
+                {
+                    _ = reader.GetString();
+                }
+            }
+
+            return true;
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // It is something else.
             return false;
         }
     }
 }
 
-/// <summary>Tells the document that an endpoint takes any body.</summary>
+/// <summary>Declares in the OpenAPI document that an endpoint accepts a body of any content type.</summary>
 internal sealed record AnyBodyMetadata
 {
     internal const string ContentType = "*/*";
 
-    /// <summary>For bodies of which nothing is known.</summary>
+    /// <summary>The content type of a body whose type is unknown.</summary>
     internal const string Unknown = "application/octet-stream";
 
     internal static OpenApiSchema Schema => new() { Type = JsonSchemaType.String, Format = "binary" };

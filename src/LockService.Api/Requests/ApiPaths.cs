@@ -2,12 +2,12 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Where callers find what they coordinate with, apart from what is about the service itself.</summary>
+/// <summary>Recognizes the paths of the coordination API, as opposed to probes, metrics, documentation and the console.</summary>
 internal static class ApiPaths
 {
     private static readonly PathString[] s_all = ["/v1", "/terraform", "/v1.0-alpha1"];
 
-    internal static bool Have(PathString path)
+    internal static bool Matches(PathString path)
     {
         foreach (PathString root in s_all)
         {
@@ -20,11 +20,39 @@ internal static class ApiPaths
         return false;
     }
 
-    /// <summary>The path as its sender has written it, before anything in it was decoded or resolved.</summary>
+    /// <summary>Returns the part of <see cref="AsWritten"/> that follows the path base, which is the part that routing matches.</summary>
+    internal static ReadOnlySpan<char> AsWrittenAfterBase(HttpContext context)
+    {
+        // Skip segments instead of characters, because the client may have percent-encoded the prefix.
+        ReadOnlySpan<char> path = AsWritten(context);
+        for (int segments = context.Request.PathBase.Value.AsSpan().Count('/'); segments > 0 && !path.IsEmpty; segments--)
+        {
+            int next = path[1..].IndexOf('/');
+            path = next < 0 ? [] : path[(next + 1)..];
+        }
+
+        return path;
+    }
+
+    /// <summary>Returns the whole path as the client sent it, before percent-decoding and the removal of dot segments.</summary>
     internal static ReadOnlySpan<char> AsWritten(HttpContext context)
     {
         string target = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
+        if (target.Length == 0)
+        {
+            // ASP.NET Core's in-memory TestServer has no raw target.
+            return (context.Request.PathBase + context.Request.Path).ToUriComponent();
+        }
+
         int query = target.IndexOf('?', StringComparison.Ordinal);
-        return query < 0 ? target : target.AsSpan(0, query);
+        ReadOnlySpan<char> path = query < 0 ? target : target.AsSpan(0, query);
+        if (!path.StartsWith('/') && path.IndexOf("://") is >= 0 and var scheme)
+        {
+            // The absolute form, which clients send to proxies (RFC 9112, 3.2.2).
+            path = path[(scheme + "://".Length)..];
+            return path.IndexOf('/') is >= 0 and var slash ? path[slash..] : "/";
+        }
+
+        return path;
     }
 }

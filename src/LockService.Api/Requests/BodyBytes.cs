@@ -4,30 +4,37 @@ using LockService.Api.Problems;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Reads bodies as they come, up to a limit.</summary>
+/// <summary>Reads raw request bodies, up to a size limit.</summary>
 internal static class BodyBytes
 {
     /// <summary>Reads a whole body and copies it.</summary>
     /// <inheritdoc cref="ReadToEndAsync"/>
-    internal static async ValueTask<byte[]> CopyAsync(HttpRequest request, long most, ProblemResult refusal, CancellationToken cancellation)
+    internal static async ValueTask<byte[]> CopyAsync(
+        HttpRequest request,
+        long most,
+        ProblemResult rejection,
+        CancellationToken cancellationToken
+    )
     {
-        ReadResult read = await ReadToEndAsync(request, most, refusal, cancellation);
+        ReadResult read = await ReadToEndAsync(request, most, rejection, cancellationToken);
         byte[] bytes = read.Buffer.ToArray();
         request.BodyReader.AdvanceTo(read.Buffer.End);
         return bytes;
     }
 
-    /// <summary>Reads a whole body. Whoever calls this gives back what it read, by <see cref="PipeReader.AdvanceTo(SequencePosition)"/>, in any case.</summary>
+    /// <summary>
+    /// Reads a whole body. The caller must always release the buffer with <see cref="PipeReader.AdvanceTo(SequencePosition)"/>.
+    /// </summary>
     /// <param name="request">The request.</param>
-    /// <param name="most">The most bytes that it may have.</param>
-    /// <param name="refusal">What a larger one is answered with.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="most">The maximum size of the body in bytes.</param>
+    /// <param name="rejection">The error to return for a larger body.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="ProblemException">The body is too large.</exception>
     internal static async ValueTask<ReadResult> ReadToEndAsync(
         HttpRequest request,
         long most,
-        ProblemResult refusal,
-        CancellationToken cancellation
+        ProblemResult rejection,
+        CancellationToken cancellationToken
     )
     {
         PipeReader reader = request.BodyReader;
@@ -36,10 +43,10 @@ internal static class BodyBytes
         {
             while ((request.ContentLength ?? 0) <= most)
             {
-                ReadResult read = await reader.ReadAsync(longBody?.Over ?? cancellation);
+                ReadResult read = await reader.ReadAsync(longBody?.Over ?? cancellationToken);
                 if (read.Buffer.Length > most)
                 {
-                    // Given back as consumed: after the answer, the server reads what remains of the body and throws it away.
+                    // Mark the bytes as consumed, so that Kestrel can drain the rest of the body after sending the error.
                     reader.AdvanceTo(read.Buffer.End);
                     break;
                 }
@@ -49,7 +56,8 @@ internal static class BodyBytes
                     return read;
                 }
 
-                // Everything is examined and nothing consumed, so that the reader goes on.
+                // Mark everything as examined but not consumed, so that the next read waits for more data and returns the whole body so
+                // far.
                 long length = read.Buffer.Length;
                 reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 if (length > LongBodies.LongBytes)
@@ -66,13 +74,13 @@ internal static class BodyBytes
         }
         catch (OperationCanceledException) when (longBody is { IsLate: true })
         {
-            throw new BadHttpRequestException("The body took too long.", StatusCodes.Status408RequestTimeout);
+            throw new BadHttpRequestException("The request body was not received in time.", StatusCodes.Status408RequestTimeout);
         }
         finally
         {
             longBody?.Dispose();
         }
 
-        throw new ProblemException(refusal);
+        throw new ProblemException(rejection);
     }
 }

@@ -1,148 +1,194 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Contracts;
 
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// Finds out everything that is wrong with a body that could not be read. It tries every member for itself, in an object with nothing
-/// else, which applies exactly the rules of the real reading. Only refused requests come here, so it need not be fast.
+/// Explains why a body could not be deserialized. The serializer stops at the first error and describes it in .NET terms, so this class compares
+/// the JSON with the request type and reports every mismatch by its JSON path. Only rejected requests come here, so speed does not matter.
 /// </summary>
 internal static class BodyDiagnosis
 {
-    private static readonly JsonDocumentOptions s_lenient = new() { MaxDepth = ContractJson.MaxDepth };
+    private const int MaxShownBytes = 60;
 
-    /// <summary>Adds the errors of all members.</summary>
-    /// <exception cref="ProblemException">It is not even a JSON object.</exception>
-    internal static void Explain<T>(byte[] json, JsonTypeInfo<T> type, RequestErrors errors)
-        where T : class, ICheckedRequest
+    private static readonly JsonDocumentOptions s_options = new() { MaxDepth = ContractJson.MaxDepth };
+
+    /// <summary>Adds at least one error.</summary>
+    /// <exception cref="ProblemException">The body is not a JSON object.</exception>
+    internal static void Explain(byte[] json, JsonTypeInfo type, RequestErrors errors)
     {
         using JsonDocument document = Parse(json);
-        if (document.RootElement.ValueKind != JsonValueKind.Object)
+        JsonElement body = document.RootElement;
+        if (body.ValueKind != JsonValueKind.Object)
         {
-            throw Malformed($"The body must be a JSON object, but is {document.RootElement.ValueKind.ToString().ToLowerInvariant()}.");
+            throw Malformed($"The body must be a JSON object, but is {body.ValueKind.ToString().ToLowerInvariant()}.");
         }
 
         try
         {
-            ExplainMembers(document.RootElement, type, errors);
+            List<JsonProperty> readable = CheckFields(body, type, "", errors);
+            ValidateReadableFields(readable, type, errors);
         }
         catch (InvalidOperationException)
         {
-            throw Malformed("The body has a member whose name is not Unicode.");
+            throw Malformed("The body has a field whose name is not valid Unicode.");
         }
-    }
 
-    private static void ExplainMembers<T>(JsonElement body, JsonTypeInfo<T> type, RequestErrors errors)
-        where T : class, ICheckedRequest
-    {
-        var sound = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        foreach (JsonProperty member in body.EnumerateObject())
+        if (errors.None)
         {
-            JsonPropertyInfo? known = type.Properties.FirstOrDefault(property => property.Name == member.Name);
-            if (!seen.Add(member.Name))
+            throw Malformed("The body does not match the schema in /openapi.yaml.");
+        }
+    }
+
+    /// <summary>Checks the fields of an object or the entries of a dictionary.</summary>
+    /// <returns>The fields that can be deserialized.</returns>
+    private static List<JsonProperty> CheckFields(JsonElement json, JsonTypeInfo type, string prefix, RequestErrors errors)
+    {
+        var readable = new List<JsonProperty>();
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        JsonPropertyInfo[] known = [.. type.Properties.Where(property => property.Set is not null)];
+        foreach (JsonProperty field in json.EnumerateObject())
+        {
+            string path = prefix + field.Name;
+            Type? fieldType = type.ElementType ?? Array.Find(known, property => property.Name == field.Name)?.PropertyType;
+            if (!seen.Add(field.Name))
             {
-                errors.Add(member.Name, "is given more than once.");
+                errors.Add(path, "is given more than once.");
             }
-            else if (known is null)
+            else if (fieldType is null)
             {
-                errors.Add(member.Name, $"is not a known member; known are {string.Join(", ", type.Properties.Select(p => p.Name))}.");
+                errors.Add(path, $"is not a known field; the fields are {string.Join(", ", known.Select(property => property.Name))}.");
             }
-            else if (TryMember(member, known, type, errors))
+            else if (CheckValue(field.Value, RequestJson.Of(fieldType), path, errors))
             {
-                sound.Add(member.Name, member.Value);
+                readable.Add(field);
+            }
+
+            if (errors.IsFull)
+            {
+                break;
             }
         }
 
-        CheckRest(sound, type, errors);
+        return readable;
     }
 
-    /// <summary>Checks the members that could be read; that others are missing is not their fault.</summary>
-    private static void CheckRest<T>(Dictionary<string, JsonElement> sound, JsonTypeInfo<T> type, RequestErrors errors)
-        where T : class, ICheckedRequest
+    /// <returns>Whether the value can be deserialized. Null always can; <see cref="RequestValidator"/> decides whether it is allowed.</returns>
+    private static bool CheckValue(JsonElement json, JsonTypeInfo type, string path, RequestErrors errors)
+    {
+        switch (type.Kind, json.ValueKind)
+        {
+            case (_, JsonValueKind.Null):
+                return true;
+            case (JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary, JsonValueKind.Object):
+                return CheckFields(json, type, $"{path}.", errors).Count == json.GetPropertyCount();
+            case (JsonTypeInfoKind.Enumerable, JsonValueKind.Array):
+                return CheckItems(json, RequestJson.Of(type.ElementType!), path, errors);
+        }
+
+        try
+        {
+            JsonSerializer.Deserialize(JsonMarshal.GetRawUtf8Value(json), type);
+            return true;
+        }
+        catch (JsonException e)
+        {
+            errors.Add(path, Describe(json, type, e.Message));
+            return false;
+        }
+    }
+
+    private static bool CheckItems(JsonElement array, JsonTypeInfo itemType, string path, RequestErrors errors)
+    {
+        bool isReadable = true;
+        foreach ((int index, JsonElement item) in array.EnumerateArray().Index())
+        {
+            if (errors.IsFull)
+            {
+                return false;
+            }
+
+            isReadable &= CheckValue(item, itemType, $"{path}[{index}]", errors);
+        }
+
+        return isReadable;
+    }
+
+    /// <summary>Validates the fields that can be deserialized. Errors in other fields are ignored: those fields only appear to be missing.</summary>
+    private static void ValidateReadableFields(List<JsonProperty> fields, JsonTypeInfo type, RequestErrors errors)
     {
         var found = new RequestErrors();
-        JsonSerializer.Deserialize(Write(sound), type)!.Check(found);
-        foreach ((string member, IReadOnlyList<string> messages) in found.ByMember)
+        new RequestValidator(found, new RequestedResources()).Validate(JsonSerializer.Deserialize(ToJson(fields), type)!);
+        foreach ((string path, IReadOnlyList<string> messages) in found.ByField)
         {
-            if (sound.ContainsKey(member.Split('.', '[')[0]))
+            string root = path.Split('.', '[')[0];
+            if (fields.Exists(field => field.NameEquals(root)))
             {
-                errors.Add(member, messages[0]);
+                errors.Add(path, messages[0]);
             }
         }
     }
+
+    private static string Describe(JsonElement json, JsonTypeInfo type, string serializerMessage)
+    {
+        // The converters in Contracts write their messages for clients.
+        bool isOwnMessage = serializerMessage.StartsWith("must ", StringComparison.Ordinal);
+        if (type.Type == typeof(JsonText))
+        {
+            return isOwnMessage ? serializerMessage : "must not contain an object with duplicate fields.";
+        }
+
+        string expected = isOwnMessage ? serializerMessage.TrimEnd('.') : $"must be {Expected(json, type)}";
+        ReadOnlySpan<byte> raw = JsonMarshal.GetRawUtf8Value(json);
+        string actual = json.ValueKind switch
+        {
+            JsonValueKind.Object => "an object",
+            JsonValueKind.Array => "an array",
+            _ when raw.Length > MaxShownBytes => Encoding.UTF8.GetString(raw[..MaxShownBytes]) + "...",
+            _ => Encoding.UTF8.GetString(raw),
+        };
+        return $"{expected}, but is {actual}.";
+    }
+
+    private static string Expected(JsonElement json, JsonTypeInfo type) =>
+        Type.GetTypeCode(Nullable.GetUnderlyingType(type.Type) ?? type.Type) switch
+        {
+            TypeCode.Int64 => "an integer (64-bit, without fraction or exponent)",
+            TypeCode.Int32 => "an integer (32-bit, without fraction or exponent)",
+            TypeCode.Boolean => "true or false",
+            TypeCode.String => json.ValueKind == JsonValueKind.String ? "valid Unicode" : "a string",
+            _ => type.Kind == JsonTypeInfoKind.Enumerable ? "an array" : "an object",
+        };
 
     private static JsonDocument Parse(byte[] json)
     {
         try
         {
-            return JsonDocument.Parse(json, s_lenient);
+            return JsonDocument.Parse(json, s_options);
         }
         catch (JsonException e)
         {
             throw Malformed(
-                FormattableString.Invariant(
-                    $"The body is not JSON, or nested deeper than {ContractJson.MaxDepth} levels: see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."
-                )
+                $"The body is not JSON, or nested deeper than {ContractJson.MaxDepth} levels: see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."
             );
         }
     }
 
-    private static bool TryMember<T>(JsonProperty member, JsonPropertyInfo known, JsonTypeInfo<T> type, RequestErrors errors)
-    {
-        try
-        {
-            JsonSerializer.Deserialize(Write(new() { [member.Name] = member.Value }), type);
-            return true;
-        }
-        catch (JsonException e)
-        {
-            string path = e.Path is ['$', '.', .. var rest] && rest.Length > 0 ? rest : member.Name;
-            errors.Add(
-                path,
-                path == member.Name || IsOurs(e.Message)
-                    ? Expectation(known.PropertyType, e.Message)
-                    : "is not allowed here, is given more than once, or has a wrong type."
-            );
-            return false;
-        }
-    }
-
-    /// <summary>The contract's own converters say it in the caller's words, the serializer in those of .NET.</summary>
-    private static bool IsOurs(string message) => message.StartsWith("must ", StringComparison.Ordinal);
-
-    /// <param name="type">What should be there.</param>
-    /// <param name="message">Why it is not.</param>
-    private static string Expectation(Type type, string message) =>
-        type switch
-        {
-            _ when IsOurs(message) => message,
-            _ when type == typeof(long) || type == typeof(long?) =>
-                "must be an integer of at most 64 bits, written without fraction and exponent.",
-            _ when type == typeof(int) || type == typeof(int?) =>
-                "must be an integer of at most 32 bits, written without fraction and exponent.",
-            _ when type == typeof(string) => "must be a string.",
-            _ when type == typeof(bool) => "must be true or false.",
-            _ when type == typeof(JsonText) => "must not have an object with duplicate members in it.",
-            _ when type == typeof(IReadOnlyDictionary<string, string>) => "must be an object whose members are all strings.",
-            _ when type == typeof(IReadOnlyList<string>) => "must be an array of strings.",
-            _ when type.IsGenericType => "must be an array of objects.",
-            _ => "must be an object.",
-        };
-
-    private static byte[] Write(Dictionary<string, JsonElement> members)
+    private static byte[] ToJson(List<JsonProperty> fields)
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream))
         {
             writer.WriteStartObject();
-            foreach ((string name, JsonElement value) in members)
+            foreach (JsonProperty field in fields)
             {
-                writer.WritePropertyName(name);
-                writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+                writer.WritePropertyName(field.Name);
+                writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(field.Value), skipInputValidation: true);
             }
 
             writer.WriteEndObject();

@@ -1,9 +1,9 @@
 namespace LockService.Api.Requests;
 
-/// <summary>Where a request comes from: the owner of what it takes, if the caller names none.</summary>
+/// <summary>The client's IP address, which is also the default owner of its leases.</summary>
 internal static class CallerAddress
 {
-    /// <summary>Who makes a request: the principal, or the address of a caller without a name.</summary>
+    /// <summary>Identifies the client: its principal, or its IP address if it is not authenticated.</summary>
     internal static string NameOf(HttpContext context) => context.Principal ?? Of(context);
 
     internal static string Of(HttpContext context) =>

@@ -8,61 +8,75 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Requests;
 
-/// <summary>A request that names something in its path and says in its body what to do with it; a handler never sees an invalid one.</summary>
-/// <param name="Name">The name.</param>
-/// <param name="Body">The body, with defaults for what was left out.</param>
-/// <param name="Key">Under which key the request may be repeated; null for none.</param>
+/// <summary>
+/// Binds and validates a request that has a resource name in its path and a JSON body. Invalid requests never reach the handler.
+/// </summary>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Body">The body, with defaults for omitted fields.</param>
+/// <param name="Key">The request's idempotency key, or null if it has none.</param>
 internal readonly record struct Command<T>(string Name, T Body, KeyedRequest? Key) : IEndpointParameterMetadataProvider
-    where T : class, ICheckedRequest
+    where T : class, new()
 {
     public static async ValueTask<Command<T>> BindAsync(HttpContext context)
     {
         var errors = new RequestErrors();
         string name = NameInPath.Read(context, errors);
-        (T body, KeyedRequest? key) = await CommandBody.ReadAsync<T>(context, errors);
+        (T body, KeyedRequest? key) = await CommandBody.ReadAsync<T>(context, errors, new RequestedResources());
         return new(name, body, key);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => CommandBody.Describe<T>(builder);
 }
 
-/// <summary>A request that says everything in its body; a handler never sees an invalid one.</summary>
-/// <param name="Body">The body, with defaults for what was left out.</param>
-/// <param name="Key">Under which key the request may be repeated; null for none.</param>
+/// <summary>
+/// Binds and validates a request that has a JSON body and no resource name in its path. Invalid requests never reach the handler.
+/// </summary>
+/// <param name="Body">The body, with defaults for omitted fields.</param>
+/// <param name="Key">The request's idempotency key, or null if it has none.</param>
 internal readonly record struct NamelessCommand<T>(T Body, KeyedRequest? Key) : IEndpointParameterMetadataProvider
-    where T : class, ICheckedRequest
+    where T : class, new()
 {
     public static async ValueTask<NamelessCommand<T>> BindAsync(HttpContext context)
     {
-        var read = new RequestErrors();
-        // The path does not tell what this is about. The log should.
-        context.Features.Set(read);
-        (T body, KeyedRequest? key) = await CommandBody.ReadAsync<T>(context, read);
+        // The path names no resource, so the audit log takes the names from the body.
+        var resources = new RequestedResources();
+        context.Features.Set(resources);
+        (T body, KeyedRequest? key) = await CommandBody.ReadAsync<T>(context, new RequestErrors(), resources);
         return new(body, key);
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => CommandBody.Describe<T>(builder);
 }
 
-/// <summary>What commands have in common: a body, and perhaps a key.</summary>
+/// <summary>Reads the body and the idempotency key for both kinds of command.</summary>
 internal static class CommandBody
 {
     /// <exception cref="ProblemException">
-    /// Something is wrong with the body, or was with what had been read before; or the caller may not do this with all that it names.
+    /// The body is invalid, <paramref name="errors"/> already had an error, or the client lacks a permission on a resource that the body
+    /// names.
     /// </exception>
-    internal static async ValueTask<(T Body, KeyedRequest? Key)> ReadAsync<T>(HttpContext context, RequestErrors errors)
-        where T : class, ICheckedRequest
+    internal static async ValueTask<(T Body, KeyedRequest? Key)> ReadAsync<T>(
+        HttpContext context,
+        RequestErrors errors,
+        RequestedResources resources
+    )
+        where T : class, new()
     {
         using IncrementalHash? digest = context.Request.Headers.ContainsKey(IdempotencyKey.Header)
             ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
-        T body = await RequestBody<T>.ReadAsync(context.Request, digest, errors, context.RequestAborted);
+        T body = await RequestBody<T>.ReadAsync(context.Request, digest, errors, resources, context.RequestAborted);
         if (!errors.None)
         {
             throw new ProblemException(new InvalidRequest(errors));
         }
 
-        AccessCheck.Require(context, errors);
+        if (RequestOwner.Of(body) is { } owner)
+        {
+            context.Features.Set(owner);
+        }
+
+        AccessCheck.Require(context, resources);
         if (body is IWaitingRequest waiting)
         {
             WaitPreference.Apply(context, waiting);
@@ -72,13 +86,13 @@ internal static class CommandBody
     }
 
     internal static void Describe<T>(EndpointBuilder builder)
-        where T : class, ICheckedRequest => builder.Metadata.Add(new CommandMetadata(typeof(T), RequestBody<T>.IsOptional));
+        where T : class, new() => builder.Metadata.Add(new CommandMetadata(typeof(T), RequestBody<T>.IsOptional));
 }
 
 /// <summary>
-/// Tells the document what body an endpoint takes. The framework's own metadata would also make routing refuse requests by their
-/// Content-Type, those without a body included, which <c>curl -d ''</c> labels as a form.
+/// Declares an endpoint's body type for the OpenAPI document. The framework's own metadata would also make routing reject requests by
+/// Content-Type, including those with an empty body, which <c>curl -d ''</c> sends as a form.
 /// </summary>
 /// <param name="Body">The body's type.</param>
-/// <param name="IsOptional">Tells whether every member of it has a default. No start waits for that.</param>
+/// <param name="IsOptional">Returns whether the body may be omitted. It is a function so that the check does not run at start-up.</param>
 internal sealed record CommandMetadata(Type Body, Func<bool> IsOptional);

@@ -1,12 +1,11 @@
 using System.Reflection;
 using LockService.Api.Problems;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Whether something is to be done although somebody else holds it.</summary>
+/// <summary>The <c>force</c> query parameter, which deletes a resource or message even while it is leased.</summary>
 internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "force";
@@ -28,7 +27,7 @@ internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameter
             new ParameterMetadata(
                 ParameterLocation.Query,
                 Parameter,
-                "Also while somebody has it.",
+                "Delete even if there are active leases.",
                 new() { Type = JsonSchemaType.Boolean, Default = false }
             )
         );

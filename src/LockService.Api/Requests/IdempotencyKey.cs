@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using LockService.Api.Problems;
-using LockService.Contracts;
 using LockService.Recipes;
 using Microsoft.Extensions.Primitives;
 using Microsoft.OpenApi;
@@ -9,30 +8,30 @@ using Microsoft.OpenApi;
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// The <c>Idempotency-Key</c> of a request. A key that is quoted is the same as one that is not: the draft of the header wants quotes,
-/// most clients leave them out.
+/// The <c>Idempotency-Key</c> request header. The IETF draft requires a quoted string and most clients send a bare one, so both forms are
+/// accepted and name the same key.
 /// </summary>
 internal static class IdempotencyKey
 {
     internal const string Header = "Idempotency-Key";
     internal const string ReplayedHeader = "Idempotency-Replayed";
-    internal const string RecordHeader = "Idempotency-Record";
     internal const int MaxLength = 128;
 
-    /// <summary>The rule as the document tells it: up to 128 characters, or as many in quotes, where quotes and backslashes have a backslash before them.</summary>
+    /// <summary>The syntax for the OpenAPI document: up to 128 characters, bare or as a quoted string with backslash escapes.</summary>
     internal const string Pattern = """^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$""";
 
-    private const string Rule =
-        "must be given once and have 1 to 128 printable ASCII characters; quotes around it do not count, but come in pairs.";
+    private const string Rule = "must be sent once and have 1 to 128 printable ASCII characters, optionally enclosed in double quotes.";
 
-    /// <summary>Notes what is wrong with the key: with its form, or with giving one at all to an endpoint that would ignore it.</summary>
+    /// <summary>Adds an error if the key or its retention is malformed, or if the endpoint does not support idempotency keys.</summary>
     internal static void Check(HttpContext context, ref RequestErrors? errors)
     {
-        if (
-            HttpMethods.IsGet(context.Request.Method)
-            || HttpMethods.IsHead(context.Request.Method)
-            || !context.Request.Headers.TryGetValue(Header, out StringValues values)
-        )
+        if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
+        {
+            return;
+        }
+
+        IdempotencyRetention.Check(context, ref errors);
+        if (!context.Request.Headers.TryGetValue(Header, out StringValues values))
         {
             return;
         }
@@ -43,14 +42,14 @@ internal static class IdempotencyKey
         }
         else if (context.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<TakesIdempotencyKey>() is null)
         {
-            (errors ??= new()).Add(Header, "is not taken here: a repeated request would be carried out again.");
+            (errors ??= new()).Add(Header, "is not supported by this operation: a retry would be applied again.");
         }
     }
 
-    /// <summary>The request under its key, which <see cref="Check"/> has found in order; null if it has none.</summary>
+    /// <summary>Builds the request's identity after <see cref="Check"/> has accepted the headers; null if the request has no key.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="body">A digest of the body so far, to which the query and the conditions are added.</param>
-    /// <param name="otherwise">The key of a request that has none, if something else in it tells that it is a repetition.</param>
+    /// <param name="body">The running digest of the body. The query and the preconditions are added to it to form the fingerprint.</param>
+    /// <param name="otherwise">The key to use if the header is absent, for protocols that identify a retry in another way.</param>
     internal static KeyedRequest? Read(HttpContext context, IncrementalHash body, string? otherwise = null)
     {
         HttpRequest request = context.Request;
@@ -59,14 +58,14 @@ internal static class IdempotencyKey
             return null;
         }
 
-        // One message of a queue is another request than the next one.
+        // The message id is the only route value besides the name, which is part of the scope.
         string besides =
             $"\0{request.QueryString.Value}\0{request.Headers.IfMatch}\0{request.Headers.IfNoneMatch}{request.RouteValues.GetValueOrDefault("messageId")}";
         body.AppendData(Encoding.UTF8.GetBytes(besides));
-        // The route as it was written, whatever way the caller wrote it; the name is unescaped. Another principal's key is another key.
+        // The route pattern and the decoded name are independent of how the client escaped the URL. Keys are private to each principal.
         string route = ((RouteEndpoint)context.GetEndpoint()!).RoutePattern.RawText!;
         string scope = $"{context.Principal}\0{request.Method}\0{route}\0{request.RouteValues[NameInPath.Parameter]}";
-        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset()) { Principal = context.Principal };
+        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset()) { Retention = IdempotencyRetention.Read(request) };
         context.Response.OnStarting(
             static state =>
             {
@@ -74,10 +73,6 @@ internal static class IdempotencyKey
                 if (request.Replayed)
                 {
                     response.Headers[ReplayedHeader] = "true";
-                }
-                else if (request.Record is { } record)
-                {
-                    response.Headers[RecordHeader] = record;
                 }
 
                 return Task.CompletedTask;
@@ -87,7 +82,7 @@ internal static class IdempotencyKey
         return keyed;
     }
 
-    /// <summary>Null if it is not a key.</summary>
+    /// <summary>Returns the key without its quotes, or null if the header is malformed.</summary>
     internal static string? Parse(StringValues values)
     {
         if (values.Count != 1 || values[0] is not { Length: > 0 } text || text.AsSpan().IndexOfAnyExceptInRange(' ', '~') >= 0)
@@ -99,7 +94,7 @@ internal static class IdempotencyKey
         return key is { Length: > 0 and <= MaxLength } ? key : null;
     }
 
-    /// <summary>A string as RFC 8941 writes it: quotes and backslashes in it are escaped, and nothing follows it.</summary>
+    /// <summary>Parses an RFC 8941 string; null if an escape is invalid or text follows the closing quote.</summary>
     private static string? Unquote(string text)
     {
         var key = new StringBuilder(text.Length);
@@ -124,8 +119,8 @@ internal static class IdempotencyKey
     }
 }
 
-/// <summary>The key of a request that has no body.</summary>
-/// <param name="Request">Null if it has no key.</param>
+/// <summary>Binds the idempotency key of a request without a body.</summary>
+/// <param name="Request">Null if the request has no key.</param>
 internal readonly record struct KeyInHeader(KeyedRequest? Request)
 {
     public static ValueTask<KeyInHeader> BindAsync(HttpContext context)
@@ -140,15 +135,17 @@ internal readonly record struct KeyInHeader(KeyedRequest? Request)
     }
 }
 
-/// <summary>Says of an endpoint that it hands the key on, so that what it does under one is done once.</summary>
+/// <summary>Endpoint metadata: the handler passes the idempotency key to its recipe.</summary>
 internal sealed record TakesIdempotencyKey;
 
-/// <summary>Declares endpoints that take keys.</summary>
+/// <summary>Declares support for idempotency keys on an endpoint.</summary>
 internal static class IdempotencyKeyExtensions
 {
-    /// <summary>Says that the endpoint takes an idempotency key and hands it on, and what it may answer then.</summary>
+    /// <summary>Accepts the idempotency headers on the endpoint, and documents them and their errors.</summary>
     /// <param name="endpoint">The endpoint.</param>
-    /// <param name="inProgress">What it answers while the first request is still being served. Default: <see cref="ProblemKind.IdempotencyInProgress"/>.</param>
+    /// <param name="inProgress">
+    /// The problem returned while the original request is still in flight. Default: <see cref="ProblemKind.IdempotencyInProgress"/>.
+    /// </param>
     internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint, ProblemKind? inProgress = null) =>
         endpoint
             .WithMetadata(
@@ -156,16 +153,13 @@ internal static class IdempotencyKeyExtensions
                 new ParameterMetadata(
                     ParameterLocation.Header,
                     IdempotencyKey.Header,
-                    "A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.",
+                    "A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait.",
                     new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
                 ),
+                IdempotencyRetention.Parameter,
                 new HeaderMetadata(
                     IdempotencyKey.ReplayedHeader,
-                    "Given, and `true`, if this is the answer to an earlier request with the same key."
-                ),
-                new HeaderMetadata(
-                    IdempotencyKey.RecordHeader,
-                    "Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes."
+                    "Present and `true` if the response is replayed from an earlier request with the same key."
                 )
             )
             .WithProblem<IdempotencyInProgressException>(inProgress ?? ProblemKind.IdempotencyInProgress)

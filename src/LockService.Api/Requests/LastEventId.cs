@@ -4,8 +4,8 @@ using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Where a client that comes again says which event it had last.</summary>
-/// <param name="Value">The event's id; null if the client is new.</param>
+/// <summary>The Last-Event-ID header, with which a reconnecting client resumes an event stream.</summary>
+/// <param name="Value">The id of the last event received, or null for a new stream.</param>
 internal readonly record struct LastEventId(string? Value) : IEndpointParameterMetadataProvider
 {
     private const string Header = "Last-Event-ID";
@@ -17,7 +17,7 @@ internal readonly record struct LastEventId(string? Value) : IEndpointParameterM
             new ParameterMetadata(
                 ParameterLocation.Header,
                 Header,
-                "The `id` of the last event of an earlier stream.",
+                "The `id` of the last event that you received, to resume an earlier stream.",
                 new() { Type = JsonSchemaType.String }
             )
         );

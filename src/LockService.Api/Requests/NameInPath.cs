@@ -1,10 +1,15 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using System.Web;
 using LockService.Api.Problems;
-using LockService.Contracts;
+using LockService.Contracts.Validation;
+using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace LockService.Api.Requests;
 
-/// <summary>The name of a lock, counter or queue from the path; a handler never sees an invalid one.</summary>
-internal readonly record struct NameInPath(string Name)
+/// <summary>Binds and validates the resource name in the path. Invalid names never reach the handler.</summary>
+internal readonly partial record struct NameInPath(string Name)
 {
     internal const string Parameter = LoggedPath.Name;
 
@@ -16,30 +21,43 @@ internal readonly record struct NameInPath(string Name)
     }
 
     /// <summary>
-    /// Has a request know its name as callers do. The server decodes its path but for <c>%2F</c>, and that is what a slash within a name looks like.
+    /// Replaces the route value with the fully decoded name. Must run before the permission check and before any handler.
     /// </summary>
-    internal static void Unescape(HttpContext context)
+    /// <remarks>
+    /// Kestrel decodes the path except for <c>%2F</c> and malformed escapes, which it leaves as they are. After that, the names <c>a/b</c> (sent as
+    /// <c>a%2Fb</c>) and <c>a%2Fb</c> (sent as <c>a%252Fb</c>) look the same. A name with a percent sign is therefore decoded from the raw request target.
+    /// </remarks>
+    /// <returns>Null on success; otherwise the error.</returns>
+    internal static string? Decode(HttpContext context)
     {
-        // What was escaped twice looks the same by now, and is no name.
-        if (
-            context.Request.RouteValues.TryGetValue(Parameter, out object? value)
-            && value is string text
-            && text.Contains('%', StringComparison.Ordinal)
-            && !ApiPaths.AsWritten(context).Contains("%25", StringComparison.Ordinal)
-        )
+        if (context.Request.RouteValues[Parameter] is not string routed || !routed.Contains('%', StringComparison.Ordinal))
         {
-            context.Request.RouteValues[Parameter] = text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+            return null;
         }
+
+        string[] segments = ApiPaths.AsWrittenAfterBase(context).ToString().Split('/')[1..];
+        int index = ((RouteEndpoint)context.GetEndpoint()!)
+            .RoutePattern.PathSegments.Index()
+            .First(segment => segment.Item.Parts is [RoutePatternParameterPart { Name: Parameter }])
+            .Index;
+        string encoded = segments[index];
+        byte[] decoded = HttpUtility.UrlDecodeToBytes(encoded.Replace("+", "%2B", StringComparison.Ordinal));
+        if (MalformedEscape().IsMatch(encoded) || !Utf8.IsValid(decoded))
+        {
+            return $"must be percent-encoded UTF-8, in which '%' is written %25, but is {ValidationErrors.Quote(encoded)}.";
+        }
+
+        context.Request.RouteValues[Parameter] = Encoding.UTF8.GetString(decoded);
+        return null;
     }
 
     internal static string Read(HttpContext context, RequestErrors errors)
     {
         string name = (string)context.Request.RouteValues[Parameter]!;
-        if (!ResourceNames.IsValid(name))
-        {
-            errors.Add(Parameter, ResourceNames.Rule);
-        }
-
+        errors.Validate(Parameter, name, StringFormats.Name);
         return name;
     }
+
+    [GeneratedRegex("%(?![0-9A-Fa-f]{2})")]
+    private static partial Regex MalformedEscape();
 }

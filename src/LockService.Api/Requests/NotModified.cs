@@ -3,13 +3,13 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Requests;
 
-/// <summary>304: the reader has it already.</summary>
-/// <param name="tag">Its entity tag.</param>
+/// <summary>304: the client already has the current version.</summary>
+/// <param name="tag">The current entity tag.</param>
 internal sealed class NotModified(string tag) : IResult, IEndpointMetadataProvider
 {
-    /// <summary>The answer to a reader who has this version already; null for any other.</summary>
-    internal static NotModified? IfKnown(KnownTags known, long? version) =>
-        version is { } present && Preconditions.TagOf(present) is var tag && known.Have(tag) ? new(tag) : null;
+    /// <summary>Returns a 304 result if If-None-Match matches this version, and otherwise null.</summary>
+    internal static NotModified? IfKnown(IfNoneMatchHeader known, long? version) =>
+        version is { } present && Preconditions.TagOf(present) is var tag && known.Matches(tag) ? new(tag) : null;
 
     public Task ExecuteAsync(HttpContext httpContext)
     {
@@ -18,6 +18,7 @@ internal sealed class NotModified(string tag) : IResult, IEndpointMetadataProvid
         return Task.CompletedTask;
     }
 
+    // ApiExplorer ignores a response whose type is null.
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status304NotModified));
+        builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status304NotModified, typeof(void)));
 }

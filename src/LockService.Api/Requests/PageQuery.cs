@@ -3,6 +3,7 @@ using System.Reflection;
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Contracts;
+using LockService.Contracts.Validation;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Primitives;
@@ -11,7 +12,8 @@ using Microsoft.OpenApi;
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// Which names are asked for: a page of them, or all with a prefix to follow. Handlers learn the prefix only together with what the caller may read.
+/// Binds the prefix and pagination parameters of a list or a prefix watch. The prefix is private to this type, so that a handler cannot
+/// list names without the permission filter.
 /// </summary>
 internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
 {
@@ -24,10 +26,12 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     private const string DelimiterParameter = "delimiter";
     private const string Delimiter = "/";
 
-    /// <summary>Comes after every name that begins with what is before it.</summary>
-    private const char Behind = '\uFFFF';
+    /// <summary>The highest code point. No name contains it, so a prefix followed by it sorts after every name with that prefix.</summary>
+    private const string Behind = "\U0010FFFF";
 
-    /// <summary>How often it is read on where most names go on below the level. Then the page ends early.</summary>
+    /// <summary>
+    /// The maximum number of store reads for one page with a delimiter. When it is reached, the page is returned with fewer items.
+    /// </summary>
     private const int MaxReads = 100;
 
     private readonly HttpContext _context;
@@ -36,7 +40,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     private readonly string _after;
     private readonly bool _isOneLevel;
 
-    /// <summary>Of the names with the prefix those that the caller may read.</summary>
+    /// <summary>The name patterns under the prefix that the client may read, in sorted order.</summary>
     private readonly IReadOnlyList<NamePattern> _readable;
 
     private PageQuery(HttpContext context)
@@ -53,20 +57,21 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     public static ValueTask<PageQuery> BindAsync(HttpContext context) => new(new PageQuery(context));
 
     /// <summary>
-    /// Reads the page, of what the caller may read. Each beginning of names that they have a permission for is a list of its own. Of one level, names that go on below it count as
-    /// one each.
+    /// Reads one page, listing each readable name pattern separately so that unreadable names are never returned. With a delimiter, all
+    /// names below one common prefix count as one item.
     /// </summary>
-    /// <param name="list">Lists what begins with a prefix, comes after a name, and is so many at most.</param>
-    /// <param name="nameOf">The name of one of them.</param>
-    /// <param name="hasBodies">Whether they come with all that somebody has stored in them.</param>
+    /// <param name="list">Lists resources, given a prefix, the name to start after, and a limit.</param>
+    /// <param name="nameOf">Returns a resource's name.</param>
+    /// <param name="hasBodies">Whether the items include stored values, which can make the response large.</param>
     internal async Task<Page<T>> ReadAsync<T>(Func<string, string, int, Task<Page<T>>> list, Func<T, string> nameOf, bool hasBodies = false)
     {
         if (hasBodies || _limit > DefaultLimit)
         {
-            await _context.RequestServices.GetRequiredService<TakeTurnForLongAnswer>()(_context);
+            await _context.RequestServices.GetRequiredService<AcquireLargeResponseSlot>()(_context);
         }
 
         var items = new List<T>();
+        var unreadable = new List<UnreadableResource>();
         List<string>? prefixes = _isOneLevel ? [] : null;
         string last = _after;
         int reads = 0;
@@ -78,12 +83,13 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
                 int room = _limit - items.Count - (prefixes?.Count ?? 0);
                 if (room == 0)
                 {
-                    return new Page<T>(items, last) { Prefixes = prefixes };
+                    return new Page<T>(items, last) { Prefixes = prefixes, Unreadable = unreadable };
                 }
 
-                // What was told as one is passed over, however much of it there is.
+                // If the cursor is a common prefix, skip all the names below it.
                 string after = _isOneLevel && next.EndsWith(ResourceNames.Separator) ? next + Behind : next;
                 Page<T> page = await list(names.Text, after, names.IsPrefix ? room : 1);
+                unreadable.AddRange(page.Unreadable.Where(resource => names.Matches(resource.Name)));
                 foreach (T item in page.Items.Where(item => names.Matches(nameOf(item))))
                 {
                     last = LevelOf(nameOf(item));
@@ -97,36 +103,37 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
                     }
                 }
 
-                // Names that are listed without being told may be behind the last one.
+                // If the store's cursor is below the common prefix that was just reported, continue from that prefix, so that the rest of
+                // it is skipped.
                 next =
                     !names.IsPrefix ? null
                     : _isOneLevel && page.Next is { } more && LevelOf(more) == last ? last
                     : page.Next;
                 if (next is not null && (!_isOneLevel || (hasBodies && items.Count > 0) || ++reads == MaxReads))
                 {
-                    return new Page<T>(items, next) { Prefixes = prefixes };
+                    return new Page<T>(items, next) { Prefixes = prefixes, Unreadable = unreadable };
                 }
             } while (next is not null);
         }
 
-        return new Page<T>(items, null) { Prefixes = prefixes };
+        return new Page<T>(items, null) { Prefixes = prefixes, Unreadable = unreadable };
     }
 
-    /// <summary>The name, or as much of it as is told of what goes on below the level that is asked for.</summary>
+    /// <summary>Returns the common prefix of a name below the listed level, and otherwise the name itself.</summary>
     private string LevelOf(string name) =>
         _isOneLevel && name.IndexOf(ResourceNames.Separator, Math.Min(_prefix.Length, name.Length)) is >= 0 and var end
             ? name[..(end + 1)]
             : name;
 
-    /// <summary>Follows all names with the prefix that the caller may read.</summary>
-    /// <param name="listen">Listens to what begins with a prefix, and of that only to the names that a function accepts.</param>
-    /// <exception cref="ProblemException">The request wants only a page of them, or more about each than events tell.</exception>
+    /// <summary>Subscribes to changes of all names with the prefix that the client may read.</summary>
+    /// <param name="listen">Creates the subscription, given a prefix and a filter on names.</param>
+    /// <exception cref="ProblemException">The request has query parameters other than the prefix.</exception>
     internal Task<T> FollowAsync<T>(Func<string, Func<string, bool>, Task<T>> listen)
     {
         var errors = new RequestErrors();
         foreach (string parameter in _context.Request.Query.Keys.Except([PrefixParameter], StringComparer.OrdinalIgnoreCase))
         {
-            errors.Add(parameter, "is not for event streams: they tell of all names with the prefix, without their bodies.");
+            errors.Add(parameter, "is not supported for event streams, which report all names with the prefix and include no values.");
         }
 
         IReadOnlyList<NamePattern> readable = _readable;
@@ -137,14 +144,16 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, PrefixParameter, "What names must begin with.", NewName()));
+        builder.Metadata.Add(
+            new ParameterMetadata(ParameterLocation.Query, PrefixParameter, "List only names that start with this prefix.", NewName())
+        );
         builder.Metadata.Add(DescribeLimit());
-        builder.Metadata.Add(new AnswersAtLength());
+        builder.Metadata.Add(new LargeResponseMetadata());
         builder.Metadata.Add(
             new ParameterMetadata(
                 ParameterLocation.Query,
                 AfterParameter,
-                "The name after which to begin: `next` of the page before.",
+                "The pagination cursor: the `next` value of the previous page.",
                 NewName()
             )
         );
@@ -152,7 +161,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
             new ParameterMetadata(
                 ParameterLocation.Query,
                 DelimiterParameter,
-                "`/` lists one level, like a folder: `prefixes` has what goes on below it.",
+                "Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`.",
                 new() { Type = JsonSchemaType.String, Enum = [Delimiter] }
             )
         );
@@ -162,7 +171,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         new(
             ParameterLocation.Query,
             LimitParameter,
-            "The most items of the answer.",
+            "The maximum number of items to return.",
             new()
             {
                 Type = JsonSchemaType.Integer,
@@ -176,9 +185,9 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
     private static string ReadName(IQueryCollection query, string parameter, RequestErrors errors)
     {
         string value = ReadOne(query, parameter, errors) ?? "";
-        if (value.Length > 0 && !ResourceNames.IsBeginning(value))
+        if (ResourceNames.FindPrefixError(value) is { } error)
         {
-            errors.Add(parameter, $"must be the beginning of a name, which {ResourceNames.Rule}");
+            errors.Add(parameter, error);
         }
 
         return value;
@@ -193,7 +202,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
 
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int limit) || limit is < 1 or > MaxLimit)
         {
-            errors.Add(LimitParameter, $"must be an integer from 1 to {MaxLimit}.");
+            errors.Add(LimitParameter, $"must be an integer from 1 to {MaxLimit}, but is {ValidationErrors.Quote(text)}.");
         }
 
         return limit;
@@ -215,7 +224,7 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         {
             Type = JsonSchemaType.String,
             MaxLength = ResourceNames.MaxLength,
-            Pattern = ResourceNames.BeginningPattern,
+            Pattern = ResourceNames.PrefixPattern,
         };
 
     private static bool ReadDelimiter(IQueryCollection query, RequestErrors errors)

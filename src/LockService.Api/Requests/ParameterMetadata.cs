@@ -4,14 +4,18 @@ using Microsoft.OpenApi;
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// Tells the document of a parameter outside the body; the type that reads it declares it. Query parameters that nothing declares are refused.
+/// Declares a path, query or header parameter for the OpenAPI document. The type that binds the parameter adds this metadata. Requests with
+/// undeclared query parameters are rejected.
 /// </summary>
-/// <param name="Place">Where it is.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Description">What it means.</param>
-/// <param name="Schema">What it looks like.</param>
+/// <param name="Place">The parameter's location.</param>
+/// <param name="Name">The parameter's name.</param>
+/// <param name="Description">The description in the OpenAPI document.</param>
+/// <param name="Schema">The parameter's schema.</param>
 internal sealed record ParameterMetadata(ParameterLocation Place, string Name, string Description, OpenApiSchema Schema)
 {
-    /// <summary>A value of it; null if it needs none.</summary>
+    /// <summary>An example value, or null.</summary>
     internal JsonNode? Example { get; init; }
+
+    /// <summary>Whether a request without it is rejected. Path parameters are always required.</summary>
+    internal bool IsRequired { get; init; }
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Reflection;
 using LockService.Api.Problems;
-using LockService.Contracts;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Primitives;
@@ -10,9 +9,9 @@ using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>On what state of a resource a change of it is to depend, from If-Match and If-None-Match (RFC 9110, 13.1).</summary>
-/// <param name="Exists">Whether it must exist; null if that does not matter.</param>
-/// <param name="Versions">The versions of which it must have one; null if any will do.</param>
+/// <summary>The If-Match and If-None-Match headers of a conditional write (RFC 9110, 13.1).</summary>
+/// <param name="Exists">True if the resource must exist, false if it must not, and null if either is acceptable.</param>
+/// <param name="Versions">The acceptable versions, or null if any version is acceptable.</param>
 internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>? Versions) : IEndpointParameterMetadataProvider
 {
     private const string IfMatch = "If-Match";
@@ -44,7 +43,7 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
             new ParameterMetadata(
                 ParameterLocation.Header,
                 IfMatch,
-                "`*`, or entity tags of which the present one must be one.",
+                "Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists.",
                 new() { Type = JsonSchemaType.String }
             )
         );
@@ -52,14 +51,14 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
             new ParameterMetadata(
                 ParameterLocation.Header,
                 IfNoneMatch,
-                "`*`: there must be nothing yet.",
+                "Set to `*` to apply the change only if the resource does not exist.",
                 new() { Type = JsonSchemaType.String, Enum = ["*"] }
             )
         );
         builder.Metadata.Add(new ProblemMetadata(ProblemKind.PreconditionFailed));
     }
 
-    /// <summary>The same for the recipes.</summary>
+    /// <summary>Converts the headers to the recipes' condition type.</summary>
     internal StateCondition ToCondition() => new(Exists, Versions);
 
     /// <summary>The strong entity tag of a version.</summary>
@@ -72,11 +71,11 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
             || (tags.Count > 1 && tags.Contains(EntityTagHeaderValue.Any))
         )
         {
-            errors.Add(IfMatch, "must be * or a list of entity tags, each in double quotes, as ETag gives them.");
+            errors.Add(IfMatch, "must be * or a list of entity tags in double quotes, as returned in the ETag header.");
             return default;
         }
 
-        // A tag that this service never gives, a weak one above all, is as good as one of another version.
+        // If-Match uses strong comparison, so weak tags never match. Neither do tags that this service did not issue.
         return tags.Contains(EntityTagHeaderValue.Any)
             ? new(true, null)
             : new(true, [.. tags.Where(tag => !tag.IsWeak).Select(tag => VersionOf(tag.Tag.Value)).OfType<long>()]);
@@ -86,7 +85,10 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
     {
         if (header.Count != 1 || header[0] != "*")
         {
-            errors.Add(IfNoneMatch, "must be * here: there must be nothing yet.");
+            errors.Add(
+                IfNoneMatch,
+                "must be * on a write, which then succeeds only if the resource does not exist yet. To require a version, use If-Match."
+            );
         }
 
         return new(false, null);
@@ -94,11 +96,11 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
 
     private static Preconditions Contradictory(RequestErrors errors)
     {
-        errors.Add(IfNoneMatch, "must not be given together with If-Match, since both cannot hold.");
+        errors.Add(IfNoneMatch, "cannot be given together with If-Match.");
         return default;
     }
 
-    /// <summary>The version of an entity tag that <see cref="TagOf"/> made; null for any other.</summary>
+    /// <summary>Parses an entity tag produced by <see cref="TagOf"/>; returns null for any other tag.</summary>
     internal static long? VersionOf(string? tag) =>
         long.TryParse(tag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out long version) && tag == TagOf(version)
             ? version

@@ -1,16 +1,19 @@
 using System.Globalization;
 using LockService.Contracts;
+using LockService.Contracts.Validation;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Integers in the query of a request.</summary>
+/// <summary>Reads and documents integer query parameters.</summary>
 internal static class QueryNumbers
 {
-    /// <summary>How long to wait, in every request that reads and may wait.</summary>
+    /// <summary>The name of the long-polling timeout parameter.</summary>
     internal const string WaitParameter = "waitMs";
 
-    /// <summary>Reads one; null if it is not given. What is wrong with it is added to the errors.</summary>
+    /// <summary>
+    /// Reads an integer parameter. Returns null if it is absent, or if it is invalid, in which case an error is recorded.
+    /// </summary>
     internal static long? Read(HttpContext context, string parameter, long min, long max, RequestErrors errors)
     {
         if (PageQuery.ReadOne(context.Request.Query, parameter, errors) is not { } text)
@@ -27,15 +30,15 @@ internal static class QueryNumbers
             return value;
         }
 
-        errors.Add(parameter, string.Create(CultureInfo.InvariantCulture, $"must be an integer from {min} to {max}."));
+        errors.Add(parameter, $"must be an integer from {min} to {max}, but is {ValidationErrors.Quote(text)}.");
         return null;
     }
 
-    /// <summary>Reads how long to wait; zero if that is not given.</summary>
+    /// <summary>Reads the long-polling timeout, which defaults to zero.</summary>
     internal static TimeSpan ReadWait(HttpContext context, RequestErrors errors) =>
         TimeSpan.FromMilliseconds(Read(context, WaitParameter, 0, LeaseLimits.MaxWaitMs, errors) ?? 0);
 
-    /// <summary>Describes one; without bounds that those of 64 bits make superfluous.</summary>
+    /// <summary>Describes an integer parameter for the OpenAPI document. Bounds that the int64 format implies are omitted.</summary>
     internal static ParameterMetadata Describe(
         string parameter,
         string text,
@@ -57,6 +60,6 @@ internal static class QueryNumbers
             }
         );
 
-    /// <summary>Describes how long to wait.</summary>
+    /// <summary>Describes the long-polling timeout for the OpenAPI document.</summary>
     internal static ParameterMetadata DescribeWait(string text) => Describe(WaitParameter, text, 0, LeaseLimits.MaxWaitMs, standard: 0);
 }

@@ -1,17 +1,19 @@
 using System.Reflection;
 using LockService.Api.Problems;
-using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Contracts.Validation;
+using LockService.Recipes.Leases;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Primitives;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Why something is done, for the log; null if the caller does not say.</summary>
+/// <summary>The optional <c>reason</c> query parameter, which is recorded in the logs.</summary>
 internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "reason";
+
+    private static readonly TextAttribute s_format = new(ForceReleaseOptions.MaxReasonLength);
 
     public static ValueTask<ReasonInQuery> BindAsync(HttpContext context)
     {
@@ -22,7 +24,7 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
         }
 
         var errors = new RequestErrors();
-        errors.RequireText(Parameter, values[0] ?? "", ForceReleaseOptions.MaxReasonLength);
+        errors.Validate(Parameter, values[0] ?? "", s_format);
         if (values.Count > 1)
         {
             errors.Add(Parameter, "is given more than once.");
@@ -34,23 +36,14 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(Describe());
 
     internal static ParameterMetadata Describe() =>
-        new(
-            ParameterLocation.Query,
-            Parameter,
-            "Why, for the log.",
-            new()
-            {
-                Type = JsonSchemaType.String,
-                MinLength = 1,
-                MaxLength = ForceReleaseOptions.MaxReasonLength,
-                Pattern = LeaseIds.Pattern,
-            }
-        );
+        new(ParameterLocation.Query, Parameter, "The reason for this action, recorded in the audit log.", s_format.ToSchema());
 }
 
 internal static class ReasonInQueryExtensions
 {
-    /// <summary>Declares that callers may say why, although the handler need not know it: the audit tells it.</summary>
+    /// <summary>
+    /// Accepts and validates a <c>reason</c> parameter on an endpoint whose handler does not use it. The audit log records it.
+    /// </summary>
     internal static RouteHandlerBuilder TakingReasons(this RouteHandlerBuilder endpoint) =>
         endpoint
             .WithMetadata(ReasonInQuery.Describe())

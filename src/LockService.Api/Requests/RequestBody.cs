@@ -3,58 +3,69 @@ using System.IO.Pipelines;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using LockService.Api.Access;
 using LockService.Api.Problems;
-using LockService.Contracts;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 
 namespace LockService.Api.Requests;
 
-/// <summary>Reads a body. No body at all means the same as an object without members.</summary>
+/// <summary>Reads and validates a JSON body. An absent body is treated as <c>{}</c>.</summary>
 internal static class RequestBody<T>
-    where T : class, ICheckedRequest
+    where T : class, new()
 {
-    /// <summary>The most bytes of a body, 1 MiB.</summary>
+    /// <summary>The maximum size of a JSON body, 1 MiB.</summary>
     private const long MaxBytes = 1024 * 1024;
 
     private static readonly JsonTypeInfo<T> s_type = RequestJson.Of<T>();
-    private static readonly T s_empty = JsonSerializer.Deserialize("{}"u8, s_type)!;
 
-    /// <summary>Whether every member has a default.</summary>
+    /// <summary>Whether the body may be omitted because no field is required.</summary>
     internal static bool IsOptional()
     {
         var errors = new RequestErrors();
-        s_empty.Check(errors);
+        new RequestValidator(errors, new RequestedResources()).Validate(new T());
         return errors.None;
     }
 
-    /// <summary>Reads and checks the body; what is wrong with its members is added to the errors, and its bytes to the digest.</summary>
-    /// <exception cref="ProblemException">There is no JSON object to speak of.</exception>
+    /// <summary>Reads and validates the body. The result must not be used if there are errors.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="digest">Receives the body's bytes, unless it is null.</param>
+    /// <param name="errors">Receives the errors in the body's fields.</param>
+    /// <param name="resources">Receives the resources and leases that the body refers to.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <exception cref="ProblemException">The body is too large or is not a JSON object.</exception>
     internal static async ValueTask<T> ReadAsync(
         HttpRequest request,
         IncrementalHash? digest,
         RequestErrors errors,
-        CancellationToken cancellation
+        RequestedResources resources,
+        CancellationToken cancellationToken
     )
     {
-        T? body = s_empty;
+        // The default body must not be shared between requests: WaitPreference modifies it.
+        T? body = new();
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false })
         {
             PipeReader reader = request.BodyReader;
-            ReadResult read = await BodyBytes.ReadToEndAsync(request, MaxBytes, ProblemMapper.BodyTooLarge, cancellation);
+            ReadResult read = await BodyBytes.ReadToEndAsync(request, MaxBytes, ProblemMapper.BodyTooLarge, cancellationToken);
             try
             {
                 body = read.Buffer.IsEmpty ? body : Take(read.Buffer, request.ContentType, digest, errors);
             }
             finally
             {
-                // Also if it is refused: whoever does not give back what they read makes the server close the connection after the answer, without a word.
+                // Release the buffer even if the body is rejected. Otherwise Kestrel closes the connection after the response, without
+                // telling the client.
                 reader.AdvanceTo(read.Buffer.End);
             }
         }
 
-        body?.Check(errors);
-        return body ?? s_empty;
+        if (body is not null)
+        {
+            new RequestValidator(errors, resources).Validate(body);
+        }
+
+        return body ?? new();
     }
 
     private static T? Take(ReadOnlySequence<byte> buffer, string? contentType, IncrementalHash? digest, RequestErrors errors)
@@ -68,7 +79,7 @@ internal static class RequestBody<T>
         return Parse(buffer, errors);
     }
 
-    /// <returns>Null if it could not be read; the errors say why.</returns>
+    /// <returns>Null if the body could not be deserialized; the reasons are then in <paramref name="errors"/>.</returns>
     private static T? Parse(ReadOnlySequence<byte> buffer, RequestErrors errors)
     {
         ReadOnlySpan<byte> json = buffer.IsSingleSegment ? buffer.FirstSpan : buffer.ToArray();
@@ -81,7 +92,7 @@ internal static class RequestBody<T>
         }
         catch (JsonException)
         {
-            // The serializer stops at the first error and speaks of .NET types; look again for all of them, in the caller's words.
+            // The serializer reports only the first error, in .NET terms. BodyDiagnosis reports all of them by JSON path.
         }
 
         BodyDiagnosis.Explain(json.ToArray(), s_type, errors);
@@ -111,7 +122,7 @@ internal static class RequestBody<T>
             throw new ProblemException(
                 new ProblemResult(
                     ProblemKind.UnsupportedMediaType,
-                    "The body must be JSON in UTF-8 and say so: Content-Type: application/json."
+                    "The request body must be JSON in UTF-8, sent with Content-Type: application/json."
                 )
             );
         }

@@ -1,12 +1,11 @@
 using LockService.Api.Problems;
-using LockService.Contracts;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// What holds for every request: it has an id, its answer is not cached, it is not ambiguous, and whatever goes wrong is answered with
-/// a problem.
+/// Middleware for the rules that apply to every request. It assigns a request id, disables caching, rejects ambiguous requests, and
+/// converts every failure to a problem details response.
 /// </summary>
 internal sealed partial class RequestConventions(
     RequestDelegate next,
@@ -17,51 +16,48 @@ internal sealed partial class RequestConventions(
 {
     private const string RequestIdHeader = "X-Request-Id";
 
-    /// <summary>Where the server puts the Content-Length of a request that also has a Transfer-Encoding.</summary>
+    /// <summary>Kestrel renames Content-Length to this header if the request also has a Transfer-Encoding.</summary>
     private const string OverruledLengthHeader = "X-Content-Length";
 
     private const int MaxRequestIdLength = 128;
 
     public async Task InvokeAsync(HttpContext context)
     {
-        long begun = RequestMetrics.Begin();
         SetHeaders(context);
         if (lifetime.ApplicationStopping.IsCancellationRequested && context.Request.Protocol == HttpProtocol.Http11)
         {
-            // The next request on it could meet a server that has stopped to listen. HTTP/2 has a farewell of its own.
+            // During shutdown, the next request on this connection could race with the server closing it. HTTP/2 uses GOAWAY instead.
             context.Response.Headers.Connection = "close";
         }
 
         try
         {
-            ProblemResult? refusal = Refuse(context.Request);
-            if (refusal is null)
+            ProblemResult? rejection = Reject(context.Request);
+            if (rejection is null)
             {
                 await next(context);
-                refusal = ProblemMapper.FromStatus(context);
+                rejection = ProblemMapper.FromStatus(context);
             }
 
-            if (refusal is not null)
+            if (rejection is not null)
             {
-                await refusal.ExecuteAsync(context);
+                await rejection.ExecuteAsync(context);
             }
         }
         catch (Exception e)
         {
-            await AnswerAsync(context, e);
+            await RespondAsync(context, e);
         }
-
-        RequestMetrics.End(context, begun);
     }
 
-    private async Task AnswerAsync(HttpContext context, Exception exception)
+    private async Task RespondAsync(HttpContext context, Exception exception)
     {
         if (context.RequestAborted.IsCancellationRequested)
         {
             Log.ClientGone(log, context.TraceIdentifier);
             if (!context.Response.HasStarted)
             {
-                // Nobody reads the answer; the status is for metrics only.
+                // The client has disconnected, so the status is only for metrics and logs.
                 context.Response.StatusCode = StatusCodes.Status499ClientClosedRequest;
             }
 
@@ -71,7 +67,7 @@ internal sealed partial class RequestConventions(
         ProblemResult problem = problems.FromException(context, exception);
         if (context.Response.HasStarted)
         {
-            // A half-written answer must not look complete.
+            // Abort the connection, so that the client cannot mistake a partial response for a complete one.
             context.Abort();
             return;
         }
@@ -93,27 +89,38 @@ internal sealed partial class RequestConventions(
         headers[RequestIdHeader] = context.TraceIdentifier;
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
-        // No page of another site gets an answer as an image or a script. Those of AllowedOrigins ask by CORS, which this does not concern.
+        // Stops other sites from loading a response as an image or script. It does not affect CORS requests from AllowedOrigins.
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
     }
 
-    /// <summary>What cannot mean what its sender thinks it means.</summary>
-    private static InvalidRequest? Refuse(HttpRequest request)
+    /// <summary>
+    /// Returns an error for a request that would be interpreted differently than its sender intended, and otherwise null.
+    /// </summary>
+    private static InvalidRequest? Reject(HttpRequest request)
     {
         RequestErrors? errors = null;
         if (HasDotSegment(request))
         {
-            // The server has resolved "..": the path now names something else than what was written.
-            (errors ??= new()).Add("path", "must not have segments that begin with a dot; no name begins with one.");
+            // Kestrel has already resolved "..", so the path may now name another resource than the client meant.
+            (errors ??= new()).Add("path", "must not have segments that begin with a dot; no name begins with '.'.");
+        }
+        else if (ApiPaths.AsWrittenAfterBase(request.HttpContext).Count('/') < request.Path.Value.AsSpan().Count('/'))
+        {
+            // Kestrel decodes %2F in an absolute request target, so routing has taken part of a name for a segment of the route.
+            (errors ??= new()).Add("path", "cannot contain %2F in an absolute request target; send the path without scheme and host.");
+        }
+        else if (NameInPath.Decode(request.HttpContext) is { } error)
+        {
+            (errors ??= new()).Add(NameInPath.Parameter, error);
         }
 
         if (request.Headers.TransferEncoding.Count > 0 && request.Headers.ContainsKey(OverruledLengthHeader))
         {
-            // A proxy in front may have believed the length, and would take the rest of the body for a request of its own.
+            // Prevents request smuggling: a proxy that trusted Content-Length would treat the rest of the body as another request.
             (errors ??= new()).Add("Content-Length", "must not be given together with Transfer-Encoding.");
         }
 
-        if (request.QueryString.HasValue && ApiPaths.Have(request.Path))
+        if (request.QueryString.HasValue && ApiPaths.Matches(request.Path))
         {
             IReadOnlyList<ParameterMetadata> known = request.HttpContext.GetEndpoint()?.Metadata.GetOrderedMetadata<ParameterMetadata>()
                 ?? [];
@@ -123,7 +130,7 @@ internal sealed partial class RequestConventions(
                 )
             )
             {
-                (errors ??= new()).Add(parameter, "is not a known query parameter; members of a command go into its JSON body.");
+                (errors ??= new()).Add(parameter, "is not a known query parameter; the fields of a request belong in its JSON body.");
             }
         }
 
@@ -149,7 +156,7 @@ internal sealed partial class RequestConventions(
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Debug, "The client of request {RequestId} has gone")]
+        [LoggerMessage(1, LogLevel.Debug, "The client disconnected during request {RequestId}")]
         internal static partial void ClientGone(ILogger log, string requestId);
     }
 }

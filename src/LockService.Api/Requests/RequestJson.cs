@@ -6,21 +6,22 @@ using LockService.Contracts;
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// How requests are read: strictly, so that nothing a caller wrote is silently ignored. Unknown or duplicate members are refused, and so are
-/// numbers as text. Null is as good as left out, since clients that were generated from the document write it for members that are not set.
+/// Strict JSON settings for requests, so that no input is silently ignored. Unknown fields, duplicate fields and quoted numbers are
+/// rejected. Null is treated as an omitted field, because generated clients send null for fields that are not set.
 /// </summary>
 internal static class RequestJson
 {
     private static readonly JsonSerializerOptions s_options = new(ContractJson.Options)
     {
         TypeInfoResolver = ContractJson.Options.TypeInfoResolver!.WithAddedModifier(TakeNullAsLeftOut),
+        MaxDepth = ContractJson.MaxDepth,
         NumberHandling = JsonNumberHandling.Strict,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         RespectNullableAnnotations = true,
         AllowDuplicateProperties = false,
     };
 
-    /// <summary>How one kind of request is read.</summary>
+    /// <summary>Returns the serialization metadata of a request type.</summary>
     internal static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Of(typeof(T));
 
     internal static JsonTypeInfo Of(Type type) => s_options.GetTypeInfo(type);
@@ -55,7 +56,7 @@ internal static class RequestJson
 
     private static void UseDefault(JsonPropertyInfo member, object empty)
     {
-        // For a member that takes any JSON value, null is one. One that may be null in the record as well needs no help.
+        // Null is a legitimate value for a JsonText, and nullable value types already accept it. Other value types need a converter.
         if (member.PropertyType != typeof(JsonText) && Nullable.GetUnderlyingType(member.PropertyType) is null)
         {
             Type converter = typeof(DefaultForNull<>).MakeGenericType(member.PropertyType);
@@ -63,7 +64,7 @@ internal static class RequestJson
         }
     }
 
-    /// <summary>Reads null as the default that the member has in a new record.</summary>
+    /// <summary>Reads null as the property's default value.</summary>
     private sealed class DefaultForNull<T>(T value, JsonSerializerOptions options) : JsonConverter<T>
         where T : struct
     {

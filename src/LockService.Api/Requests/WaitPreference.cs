@@ -6,14 +6,14 @@ using Microsoft.Net.Http.Headers;
 namespace LockService.Api.Requests;
 
 /// <summary>
-/// <c>Prefer: wait=0</c> (RFC 7240, 4.3) shortens the wait that the body asks for. A header does not count for the key: so callers who leave while they
-/// wait can repeat the request, and learn at once whether it had its effect.
+/// <c>Prefer: wait=0</c> (RFC 7240, 4.3) caps the wait that the body requests. Unlike the body, this header is not part of the idempotency
+/// fingerprint. A client that abandoned a wait can therefore retry with the same key and learn immediately whether the request took effect.
 /// </summary>
 internal static class WaitPreference
 {
     internal const string Header = "Prefer";
 
-    /// <summary>Shortens the wait. Other preferences, and what is no preference, are ignored, as the standard wants it.</summary>
+    /// <summary>Caps the request's wait. Other and malformed preferences are ignored, as the RFC requires.</summary>
     internal static void Apply(HttpContext context, IWaitingRequest request)
     {
         if (

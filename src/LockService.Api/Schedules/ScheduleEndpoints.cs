@@ -2,25 +2,26 @@ using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Schedules;
 using LockService.Recipes;
+using LockService.Recipes.Schedules;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Schedules;
 
-/// <summary>Recurring messages.</summary>
+/// <summary>The routes of schedules.</summary>
 internal static class ScheduleEndpoints
 {
     public static void MapSchedules(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder schedules = routes
             .MapGroup("/v1/schedules")
-            .WithTag("Schedules", "Put a message into a queue at each of their times.")
+            .WithTag("Schedules", "Enqueue a message on a cron schedule or at an interval.")
             .WithMetadata(ScheduleExamples.All)
             .WithStoreProblems()
             .WithPermission("schedules");
-        schedules.MapRead("", ListAsync).WithName("listSchedules");
-        schedules.MapRead("/{name}", GetAsync).WithName("getSchedule");
+        schedules.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listSchedules");
+        schedules.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getSchedule");
         schedules.MapPut("/{name}", SetAsync).WithName("setSchedule").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
         schedules
             .MapDelete("/{name}", RemoveAsync)
@@ -28,56 +29,121 @@ internal static class ScheduleEndpoints
             .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys()
             .TakingReasons();
+        schedules
+            .MapPost("/{name}/pause", PauseAsync)
+            .WithName("pauseSchedule")
+            .WithPermission("schedules", Verb.Admin)
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
+        schedules
+            .MapPost("/{name}/resume", ResumeAsync)
+            .WithName("resumeSchedule")
+            .WithPermission("schedules", Verb.Admin)
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
     }
 
     /// <summary>List schedules</summary>
     /// <remarks>
-    /// Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+    /// Returns up to `limit` schedules whose names start with `prefix`, sorted by name. Pass `next` as `after` for the next page.
     /// </remarks>
-    private static async Task<Answer<ScheduleListReply>> ListAsync(
+    private static async Task<OkJson<ScheduleListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        ScheduleRecipe schedules,
+        CancellationToken cancellationToken
     )
     {
         Page<ScheduleState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Schedules.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => schedules.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(new ScheduleListReply([.. page.Items.Select(schedule => schedule.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new ScheduleListReply(
+                [.. page.Items.Select(schedule => schedule.ToReply())],
+                page.Next,
+                page.Prefixes,
+                page.UnreadableReplies()
+            )
+        );
     }
 
-    /// <summary>Read a schedule</summary>
-    /// <remarks>Linearizable.</remarks>
-    private static async Task<Results<Answer<ScheduleReply>, ScheduleNotFound>> GetAsync(
+    /// <summary>Get a schedule</summary>
+    /// <remarks>Returns the settings, the state, the next run and any skipped runs. The read is linearizable.</remarks>
+    private static async Task<Results<OkJson<ScheduleReply>, ScheduleNotFound>> GetAsync(
         NameInPath path,
-        Coordination coordination,
-        CancellationToken cancellation
-    ) =>
-        await coordination.Schedules.GetAsync(path.Name, cancellation) is { } schedule
-            ? JsonAnswer.Ok(schedule.ToReply())
-            : new ScheduleNotFound(path.Name);
+        ScheduleRecipe schedules,
+        CancellationToken cancellationToken
+    ) => OkOrNotFound(path.Name, await schedules.GetAsync(path.Name, cancellationToken));
 
-    /// <summary>Set a schedule</summary>
+    /// <summary>Create or replace a schedule</summary>
     /// <remarks>
-    /// Creates the schedule, or replaces it. If its times stay the same, `nextAt` does, too, so that a program can set it at each of its starts. Times are those of ZooKeeper's clock.
-    /// The caller needs permission to use the queue.
+    /// Creates or replaces the schedule. If the timing is unchanged, `nextAt` is kept, and a paused schedule stays paused, so a client can
+    /// safely set its schedule at every start. The caller needs the `use` permission on the queue (and on the previous queue when
+    /// replacing), and becomes the schedule's principal. The service allows 1,000 schedules, and one principal may use only its quota share
+    /// of them.
     /// </remarks>
-    private static async Task<Answer<ScheduleReply>> SetAsync(
+    private static async Task<OkJson<ScheduleReply>> SetAsync(
         Command<SetScheduleRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
-    ) => JsonAnswer.Ok((await coordination.Schedules.SetAsync(command.Name, command.Body.ToRecipe(), command.Key, cancellation)).ToReply());
+        ScheduleRecipe schedules,
+        HttpContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        ScheduleSettings settings = command.Body.ToRecipe(SchedulePermissions.OwnerOf(context));
+        ScheduleState schedule = await schedules.SetAsync(
+            command.Name,
+            settings,
+            SchedulePermissions.RequireQueue(context),
+            command.Key,
+            cancellationToken
+        );
+        return JsonResults.Ok(schedule.ToReply());
+    }
 
-    /// <summary>Remove a schedule</summary>
-    /// <remarks>Messages that it has enqueued stay in their queue.</remarks>
+    /// <summary>Delete a schedule</summary>
+    /// <remarks>Messages that it has enqueued stay in their queue. The caller needs `use` on that queue.</remarks>
     private static async Task<Results<NoContent, ScheduleNotFound>> RemoveAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
-        CancellationToken cancellation
+        ScheduleRecipe schedules,
+        HttpContext context
     ) =>
-        await coordination.Schedules.RemoveAsync(path.Name, key.Request, cancellation)
+        await schedules.RemoveAsync(path.Name, SchedulePermissions.RequireQueue(context), key.Request)
             ? TypedResults.NoContent()
             : new ScheduleNotFound(path.Name);
+
+    /// <summary>Pause a schedule</summary>
+    /// <remarks>The schedule enqueues nothing until it is resumed. The caller needs `use` on the schedule's queue.</remarks>
+    private static async Task<Results<OkJson<ScheduleReply>, ScheduleNotFound>> PauseAsync(
+        NameInPath path,
+        KeyInHeader key,
+        ScheduleRecipe schedules,
+        HttpContext context,
+        CancellationToken cancellationToken
+    ) =>
+        OkOrNotFound(
+            path.Name,
+            await schedules.PauseAsync(path.Name, SchedulePermissions.RequireQueue(context), key.Request, cancellationToken)
+        );
+
+    /// <summary>Resume a schedule</summary>
+    /// <remarks>
+    /// Continues with the next future run; runs during the pause are dropped. The caller needs `use` on the schedule's queue.
+    /// </remarks>
+    private static async Task<Results<OkJson<ScheduleReply>, ScheduleNotFound>> ResumeAsync(
+        NameInPath path,
+        KeyInHeader key,
+        ScheduleRecipe schedules,
+        HttpContext context,
+        CancellationToken cancellationToken
+    ) =>
+        OkOrNotFound(
+            path.Name,
+            await schedules.ResumeAsync(path.Name, SchedulePermissions.RequireQueue(context), key.Request, cancellationToken)
+        );
+
+    private static Results<OkJson<ScheduleReply>, ScheduleNotFound> OkOrNotFound(string name, ScheduleState? schedule) =>
+        schedule is null ? new ScheduleNotFound(name) : JsonResults.Ok(schedule.ToReply());
 }

@@ -6,7 +6,7 @@ namespace LockService.Api.Schedules;
 
 /// <summary>404: the schedule does not exist.</summary>
 internal sealed class ScheduleNotFound(string name)
-    : ProblemResult(ProblemKind.NotFound, $"There is no schedule '{name}'."),
+    : ProblemResult(ProblemKind.NotFound, $"The schedule '{name}' does not exist."),
         IEndpointMetadataProvider
 {
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>

@@ -1,62 +1,65 @@
+using System.Text.Json;
 using LockService.Api.Problems;
 using LockService.Api.Queues;
+using LockService.Api.Requests;
 using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Contracts.Schedules;
+using LockService.Recipes.Schedules;
 
 namespace LockService.Api.Schedules;
 
-/// <summary>Schedules, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Translates schedules between the contract and the recipe.</summary>
 internal static class ScheduleTranslation
 {
     private const string Skip = "skip";
 
-    /// <exception cref="ProblemException">The cron expression has no next time, or the time zone is not known here.</exception>
-    internal static ScheduleSettings ToRecipe(this SetScheduleRequest request)
+    /// <exception cref="ProblemException">The cron expression is invalid, or the time zone is unknown.</exception>
+    internal static ScheduleSettings ToRecipe(this SetScheduleRequest request, ScheduleOwner? owner)
     {
         var errors = new RequestErrors();
-        if (request.Cron is { } cron && ScheduleTimes.MistakeIn(cron) is { } mistake)
+        var times = new ScheduleTimes { Interval = request.EveryMs is { } everyMs ? TimeSpan.FromMilliseconds(everyMs) : null };
+        if (request.Cron is { } cron)
         {
-            errors.Add("cron", $"must be a cron expression such as '30 2 * * *'. {mistake}");
-        }
+            if (ScheduleTimes.ErrorInCron(cron) is { } error)
+            {
+                errors.Add("cron", $"must be a crontab expression, but is '{cron}'. {error}");
+            }
 
-        if (request.TimeZone is { } zone && !ScheduleTimes.IsTimeZone(zone))
-        {
-            errors.Add("timeZone", $"'{zone}' is not known here.");
+            times = new ScheduleTimes { Cron = cron, TimeZone = errors.CanonicalTimeZone("timeZone", request.TimeZone) };
         }
 
         return errors.None
-            ? new ScheduleSettings(request.Queue, request.Message!.ToRecipe(), TimesOf(request), request.Missed == Skip)
+            ? new ScheduleSettings(request.Queue, request.Message!.ToRecipe(), times, request.Missed == Skip) { Owner = owner }
             : throw new ProblemException(new InvalidRequest(errors));
     }
 
     internal static ScheduleReply ToReply(this ScheduleState schedule)
     {
-        (string queue, Recipes.NewMessage message, ScheduleTimes times, bool skipsMissed) = schedule.Settings;
+        ScheduleSettings settings = schedule.Settings;
         return new ScheduleReply(
             schedule.Name,
-            queue,
-            message.ToContract(),
-            times.Cron,
-            times.TimeZone,
-            times.Interval?.ToMilliseconds(),
-            skipsMissed ? Skip : "once",
+            settings.Queue,
+            settings.Message.ToContract(),
+            settings.Times.Cron,
+            settings.Times.TimeZone,
+            settings.Times.Interval?.ToMilliseconds(),
+            settings.SkipsMissed ? Skip : "once",
+            NameOf(schedule.Status),
             schedule.NextAt,
             schedule.LastAt,
-            schedule.LastMessageId
+            schedule.LastMessageId,
+            schedule.SkippedRuns,
+            schedule.LastSkipped is { } skipped ? new SkippedRunReply(skipped.At, NameOf(skipped.Reason)) : null,
+            settings.Owner?.Principal,
+            schedule.Error
         );
     }
 
-    private static ScheduleTimes TimesOf(SetScheduleRequest request) =>
-        new()
-        {
-            Cron = request.Cron,
-            TimeZone = request.Cron is null ? null : request.TimeZone ?? "UTC",
-            Interval = request.EveryMs is { } every ? TimeSpan.FromMilliseconds(every) : null,
-        };
+    private static string NameOf(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    private static Contracts.NewMessage ToContract(this Recipes.NewMessage message)
+    private static Contracts.Queues.NewMessage ToContract(this Recipes.Queues.NewMessage message)
     {
-        var body = new Contracts.NewMessage
+        var body = new Contracts.Queues.NewMessage
         {
             Body = new JsonText(message.Body),
             Priority = message.Priority,

@@ -3,19 +3,22 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Semaphores;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Semaphores;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Semaphores;
 
-/// <summary>Leases on a limited number of permits, or on the members of a pool.</summary>
+/// <summary>The endpoints for counting semaphores and resource pools.</summary>
 internal static class SemaphoreEndpoints
 {
     public static void MapSemaphores(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder semaphores = routes
             .MapGroup("/v1/semaphores")
-            .WithTag("Semaphores", "Leases on a limited number of permits, or on the members of a pool.")
+            .WithTag("Semaphores", "Counting semaphores and pools of named resources.")
             .WithMetadata(SemaphoreExamples.All)
             .WithStoreProblems()
             .WithPermission("semaphores");
@@ -31,15 +34,15 @@ internal static class SemaphoreEndpoints
             .WithName("renewPermits")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
+            .BypassingConnectionLimits();
         semaphores
             .MapPost("/{name}/release", ReleaseAsync)
             .WithName("releasePermits")
             .WithCommandProblems()
             .TakingIdempotencyKeys()
-            .KeepingOrEnding();
-        semaphores.MapRead("/{name}", GetAsync).WithName("getSemaphore");
-        semaphores.MapRead("", ListAsync).WithName("listSemaphores");
+            .BypassingConnectionLimits();
+        semaphores.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getSemaphore");
+        semaphores.MapMethods("", Methods.GetAndHead, ListAsync).WithName("listSemaphores");
         semaphores
             .MapDelete("/{name}", RemoveAsync)
             .WithName("removeSemaphore")
@@ -49,88 +52,98 @@ internal static class SemaphoreEndpoints
         semaphores.MapGet("/{name}/events", ListenAsync).WithName("listenToSemaphore").WithProblems(ProblemKind.TooManyWaiters);
     }
 
-    /// <summary>Set how many permits there are</summary>
+    /// <summary>Create or configure a semaphore</summary>
     /// <remarks>
-    /// Or, with `members`, which: then it is a pool. Takes effect at once. Who holds permits keeps them; if there are fewer now, none is granted until enough came
-    /// back, and who waits for more than there are is told `limit-mismatch`. A member taken out of a pool is not granted again. Stays until it is removed.
+    /// Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect
+    /// immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and
+    /// waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The
+    /// semaphore exists until you delete it.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<SemaphoreReply>, SemaphoreChanged>> SetAsync(
+    private static async Task<Results<TaggedJson<SemaphoreReply>, SemaphoreChanged>> SetAsync(
         Command<SetSemaphoreRequest> command,
         Preconditions conditions,
-        Coordination coordination,
-        CancellationToken cancellation
+        SemaphoreRecipe semaphores,
+        CancellationToken cancellationToken
     )
     {
-        SemaphoreState? state = await coordination.Semaphores.SetAsync(
+        SemaphoreState? state = await semaphores.SetAsync(
             command.Name,
             command.Body.ToRecipe(),
             conditions.ToCondition(),
             command.Key,
-            cancellation
+            cancellationToken
         );
         return state is null ? new SemaphoreChanged(command.Name) : Tagged(state);
     }
 
     /// <summary>Acquire permits</summary>
     /// <remarks>
-    /// Grants a lease on `permits` of them, all or none, at once if they are free, or in arrival order within `waitMs`: a large request is not overtaken by small
-    /// ones. Of a pool the answer says which `members` are yours. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer;
-    /// renew it before. With `limit` the semaphore need not have been set before. Disconnecting ends the wait.
+    /// Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`;
+    /// disconnecting cancels the wait. Waiters are served by `priority`, then in arrival order, so small requests do not overtake a large
+    /// one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the
+    /// request, so renew it before then. Send `limit` to create the semaphore if it does not exist.
     /// </remarks>
-    private static async Task<Results<Answer<PermitLeaseReply>, NoPermits, LimitMismatch, SemaphoreNotFound, LeaseLost>> AcquireAsync(
+    private static async Task<Results<OkJson<PermitLeaseReply>, NoPermits, LimitMismatch, SemaphoreNotFound, LeaseLost>> AcquireAsync(
         Command<AcquirePermitsRequest> command,
-        Coordination coordination,
+        SemaphoreRecipe semaphores,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         PermitOptions options = command.Body.ToRecipe(CallerAddress.Of(context), context.Principal, command.Key) with
         {
             Liveness = context.Features.Get<CallerLiveness>(),
         };
-        return await coordination.Semaphores.AcquireAsync(command.Name, options, cancellation) switch
+        return await semaphores.AcquireAsync(command.Name, options, cancellationToken) switch
         {
-            PermitResult.Granted(var grant) => JsonAnswer.Ok(grant.ToReply()),
-            PermitResult.NoPermits refusal => new NoPermits(refusal),
-            PermitResult.Misfit { IsTooMany: true, Limit: var limit } => throw new ProblemException(
+            PermitResult.Granted(var grant) => JsonResults.Ok(grant.ToReply()),
+            PermitResult.NoPermits rejection => new NoPermits(rejection),
+            PermitResult.LimitConflict { IsTooMany: true, Limit: var limit } => throw new ProblemException(
                 SemaphoreProblems.TooMany(command.Body.Permits, limit)
             ),
-            PermitResult.Misfit { Limit: var limit } => new LimitMismatch(limit, $"The semaphore '{command.Name}' has {limit} permits."),
+            PermitResult.LimitConflict { Limit: var limit } => new LimitMismatch(
+                limit,
+                $"The semaphore '{command.Name}' has {limit} permits."
+            ),
             PermitResult.NotFound => new SemaphoreNotFound(command.Name),
             _ => new LeaseLost(),
         };
     }
 
-    /// <summary>Renew a lease on permits</summary>
-    /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
-    private static async Task<Results<Answer<PermitLeaseReply>, LeaseLost>> RenewAsync(
+    /// <summary>Renew permits</summary>
+    /// <remarks>
+    /// Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.
+    /// Fails with `lease-lost` if the lease has already ended.
+    /// </remarks>
+    private static async Task<Results<OkJson<PermitLeaseReply>, LeaseLost>> RenewAsync(
         Command<RenewRequest> command,
-        Coordination coordination,
-        CancellationToken cancellation
+        SemaphoreRecipe semaphores,
+        CancellationToken cancellationToken
     )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        PermitGrant? grant = await coordination.Semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation);
-        return grant is null ? new LeaseLost() : JsonAnswer.Ok(grant.ToReply());
+        PermitGrant? grant = await semaphores.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellationToken);
+        return grant is null ? new LeaseLost() : JsonResults.Ok(grant.ToReply());
     }
 
-    /// <summary>Give permits back</summary>
-    /// <remarks>Ends the lease; those who wait get the permits at once.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, Coordination coordination) =>
-        await coordination.Semaphores.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key)
-            ? TypedResults.NoContent()
-            : new LeaseLost();
+    /// <summary>Release permits</summary>
+    /// <remarks>Ends the lease. Waiters get the permits immediately.</remarks>
+    private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseRequest> command, SemaphoreRecipe semaphores) =>
+        await semaphores.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
 
-    /// <summary>See who holds permits and who waits</summary>
-    /// <remarks>Linearizable. The ETag is that of the settings, so that `If-None-Match` tells whether these have changed; one that nobody has set has none.</remarks>
-    private static async Task<Results<TaggedAnswer<SemaphoreReply>, NotModified, SemaphoreNotFound>> GetAsync(
+    /// <summary>Get a semaphore's holders and waiters</summary>
+    /// <remarks>
+    /// The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A
+    /// semaphore that was created implicitly by acquire has no `ETag`.
+    /// </remarks>
+    private static async Task<Results<TaggedJson<SemaphoreReply>, NotModified, SemaphoreNotFound>> GetAsync(
         NameInPath path,
-        KnownTags known,
-        Coordination coordination,
-        CancellationToken cancellation
+        IfNoneMatchHeader known,
+        SemaphoreRecipe semaphores,
+        CancellationToken cancellationToken
     )
     {
-        SemaphoreState? state = await coordination.Semaphores.GetAsync(path.Name, cancellation);
+        SemaphoreState? state = await semaphores.GetAsync(path.Name, cancellationToken);
         return state is null ? new SemaphoreNotFound(path.Name)
             : NotModified.IfKnown(known, state.Version) is { } unchanged ? unchanged
             : Tagged(state);
@@ -138,40 +151,42 @@ internal static class SemaphoreEndpoints
 
     /// <summary>List semaphores</summary>
     /// <remarks>
-    /// Those that somebody has set, and those in use. Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the
-    /// next page, null on the last one.
+    /// Lists the semaphores that were created with `PUT` or are in use. Returns up to `limit` semaphores whose names start with `prefix`,
+    /// sorted by name. To get the next page, pass `next` as `after`.
     /// </remarks>
-    private static async Task<Answer<SemaphoreListReply>> ListAsync(
+    private static async Task<OkJson<SemaphoreListReply>> ListAsync(
         PageQuery query,
-        Coordination coordination,
-        CancellationToken cancellation
+        SemaphoreRecipe semaphores,
+        CancellationToken cancellationToken
     )
     {
         Page<SemaphoreState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Semaphores.ListAsync(prefix, after, limit, cancellation),
+            (prefix, after, limit) => semaphores.ListAsync(prefix, after, limit, cancellationToken),
             state => state.Name
         );
-        return JsonAnswer.Ok(new SemaphoreListReply([.. page.Items.Select(state => state.ToReply())], page.Next, page.Prefixes));
+        return JsonResults.Ok(
+            new SemaphoreListReply([.. page.Items.Select(state => state.ToReply())], page.Next, page.Prefixes, page.UnreadableReplies())
+        );
     }
 
-    /// <summary>Remove a semaphore</summary>
+    /// <summary>Delete a semaphore</summary>
     /// <remarks>
-    /// Refused as `in-use` while somebody holds permits or waits. With `force=true` all leases on its permits end instead, who waits is told that there is no such
-    /// semaphore any more, and who did it is logged. One that nobody has set is gone by itself when nobody uses it.
+    /// Fails with `in-use` if the semaphore has holders or waiters. With `force=true`, all leases are revoked instead, waiters get 404, and
+    /// the caller is logged. A semaphore that was created implicitly by acquire is deleted automatically once it is unused.
     /// </remarks>
     private static async Task<Results<NoContent, SemaphoreNotFound, SemaphoreInUse, SemaphoreChanged>> RemoveAsync(
         NameInPath path,
         ForceInQuery force,
         Preconditions conditions,
         KeyInHeader key,
-        Coordination coordination,
+        SemaphoreRecipe semaphores,
         HttpContext context
     )
     {
         ForceReleaseOptions? forced = force.IsForced
-            ? new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "the semaphore is removed" }
+            ? new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "the semaphore was deleted" }
             : null;
-        return await coordination.Semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request) switch
+        return await semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
             RemoveResult.NotFound => new SemaphoreNotFound(path.Name),
@@ -180,22 +195,23 @@ internal static class SemaphoreEndpoints
         };
     }
 
-    /// <summary>Follow a semaphore</summary>
+    /// <summary>Watch a semaphore</summary>
     /// <remarks>
-    /// Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync` with the
-    /// state of the semaphore, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the
-    /// instance still knows it. New settings and callers who give up waiting are no events. The stream does not end.
+    /// Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you
+    /// disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send
+    /// `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for
+    /// changed settings or for waiters that give up.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,
         LastEventId last,
-        Coordination coordination,
-        CancellationToken cancellation
+        SemaphoreRecipe semaphores,
+        CancellationToken cancellationToken
     )
     {
-        Subscription<SemaphoreEvent> events = await coordination.Semaphores.ListenAsync(path.Name, last.Value, cancellation);
+        Subscription<SemaphoreEvent> events = await semaphores.ListenAsync(path.Name, last.Value, cancellationToken);
         return events.ToStream();
     }
 
-    private static TaggedAnswer<SemaphoreReply> Tagged(SemaphoreState state) => new(state.ToReply(), state.Version);
+    private static TaggedJson<SemaphoreReply> Tagged(SemaphoreState state) => new(state.ToReply(), state.Version);
 }

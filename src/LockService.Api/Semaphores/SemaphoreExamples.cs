@@ -2,17 +2,17 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Semaphores;
 
-/// <summary>The document's examples about semaphores.</summary>
+/// <summary>OpenAPI examples for the semaphore endpoints.</summary>
 internal static class SemaphoreExamples
 {
-    /// <summary>A holder, as all answers show one.</summary>
+    /// <summary>An example holder, shared by the response and error examples.</summary>
     internal const string Holder = """
         { "owner": "billing-7", "permits": 2, "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500, "metadata": { "job": "42" } }
         """;
 
     private const string Lease = $$"""
-        { "name": "licences", "permits": 2, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 30000, "waitedMs": 0,
-          "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
+        { "name": "licences", "permits": 2, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 600000, "waitedMs": 0,
+          "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
     private const string State = $$"""
@@ -26,9 +26,9 @@ internal static class SemaphoreExamples
         {
             ["setSemaphore"] = """{ "limit": 5 }""",
             ["acquirePermits"] =
-                """{ "permits": 2, "limit": 5, "ttlMs": 30000, "waitMs": 0, "owner": "billing-7", "metadata": { "job": "42" } }""",
-            ["renewPermits"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000 }""",
-            ["releasePermits"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
+                """{ "permits": 2, "limit": 5, "ttlMs": 600000, "waitMs": 0, "owner": "billing-7", "metadata": { "job": "42" } }""",
+            ["renewPermits"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
+            ["releasePermits"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
         },
         Replies = new Dictionary<string, string>
         {

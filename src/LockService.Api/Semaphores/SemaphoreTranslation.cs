@@ -1,11 +1,13 @@
 using System.Text.Json;
 using LockService.Api.Locks;
 using LockService.Contracts;
+using LockService.Contracts.Semaphores;
 using LockService.Recipes;
+using LockService.Recipes.Semaphores;
 
 namespace LockService.Api.Semaphores;
 
-/// <summary>Semaphores, from the terms of the recipes to those of the contract and back.</summary>
+/// <summary>Maps between the recipes' semaphore types and the API's request and response types.</summary>
 internal static class SemaphoreTranslation
 {
     internal static SemaphoreSettings ToRecipe(this SetSemaphoreRequest request) =>
@@ -70,7 +72,9 @@ internal static class SemaphoreTranslation
         );
 
     internal static EventStream ToStream(this Subscription<SemaphoreEvent> events) =>
-        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+        new(events, async (most, cancellationToken) =>
+            events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
+        );
 
     private static SentEvent ToSent(SemaphoreEvent one)
     {

@@ -2,16 +2,15 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Service;
 
-/// <summary>Which hot resources are to be shown.</summary>
-/// <param name="By">By what they are compared.</param>
-/// <param name="Limit">1 to 100 of them.</param>
+/// <summary>The query parameters for listing the most contended resources.</summary>
+/// <param name="By">The measure to rank by.</param>
+/// <param name="Limit">The maximum number of resources, from 1 to 100.</param>
 internal readonly record struct HotQuery(HotMeasure By, int Limit) : IEndpointParameterMetadataProvider
 {
     private const string ByParameter = "by";
@@ -19,7 +18,7 @@ internal readonly record struct HotQuery(HotMeasure By, int Limit) : IEndpointPa
     private const int DefaultLimit = 20;
     private const int MaxLimit = 100;
 
-    /// <summary>The measures in the words of the contract.</summary>
+    /// <summary>The API's names for the values of <see cref="HotMeasure"/>, in the same order.</summary>
     internal static readonly IReadOnlyList<string> Measures =
     [
         .. Enum.GetNames<HotMeasure>().Select(measure => measure.ToLowerInvariant()),
@@ -50,10 +49,12 @@ internal readonly record struct HotQuery(HotMeasure By, int Limit) : IEndpointPa
             new ParameterMetadata(
                 ParameterLocation.Query,
                 ByParameter,
-                "Those for which callers waited longest (`waits`), which were held longest (`holds`), or of which most leases were granted (`churn`).",
+                "The measure to rank by: total wait time (`waits`), total hold time (`holds`) or number of grants (`churn`).",
                 by
             )
         );
-        builder.Metadata.Add(QueryNumbers.Describe(LimitParameter, "The most items of the answer.", 1, MaxLimit, DefaultLimit));
+        builder.Metadata.Add(
+            QueryNumbers.Describe(LimitParameter, "The maximum number of resources to return.", 1, MaxLimit, DefaultLimit)
+        );
     }
 }

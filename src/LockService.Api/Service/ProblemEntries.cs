@@ -2,12 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace LockService.Api.Service;
 
-/// <summary>What each problem means and what to do, from docs/troubleshooting.md. The service answers with them at the address that a problem has as its type.</summary>
+/// <summary>
+/// The explanation of each error code, taken from the embedded troubleshooting guide. It is served at the path in a problem's <c>type</c>.
+/// </summary>
 internal static partial class ProblemEntries
 {
     private static readonly Lazy<Dictionary<string, string>> s_entries = new(Read);
 
-    /// <returns>Null if there is no such code.</returns>
+    /// <returns>The explanation, or null if the code is unknown.</returns>
     internal static string? Find(string code) => s_entries.Value.GetValueOrDefault(code);
 
     private static Dictionary<string, string> Read()
@@ -20,7 +22,7 @@ internal static partial class ProblemEntries
             .ToDictionary(entry => entry.Split('\n')[0], entry => $"{Link().Replace(entry.Trim(), "$1")}\n", StringComparer.Ordinal);
     }
 
-    /// <summary>Leads from page to page, and nowhere from an answer of the service.</summary>
+    /// <summary>Matches a Markdown link. Links are reduced to their text, because their targets are not served.</summary>
     [GeneratedRegex(@"\[([^\]]*)\]\([^)]*\)")]
     private static partial Regex Link();
 }

@@ -1,57 +1,66 @@
 using LockService.Api.Access;
 using LockService.Api.OpenApi;
 using LockService.Api.Problems;
-using LockService.Contracts;
+using LockService.Contracts.Service;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Service;
 
-/// <summary>What the service tells of itself.</summary>
+/// <summary>The endpoints for status, health, contention statistics and the OpenAPI document.</summary>
 internal static class ServiceEndpoints
 {
     public static void MapService(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder service = routes
             .MapGroup("")
-            .WithTag("Service", "What the service tells of itself.")
+            .WithTag("Service", "Instance status, health probes and diagnostics.")
             .WithMetadata(ServiceExamples.All)
             .WithPermission(RouteAccess.Service);
-        RouteGroupBuilder probes = service.MapGroup("").WithPermission(RouteAccess.Service, area: PublicArea.Probes);
         RouteGroupBuilder document = service
             .MapGroup("")
             .ExcludeFromDescription()
             .WithPermission(RouteAccess.Service, area: PublicArea.Document);
-        service.MapRead("/v1/status", GetStatus).WithName("getStatus");
-        // Whoever may read something sees what they may read.
-        service.MapGroup("").WithPermission(null).MapRead("/v1/hot", ListHot).WithName("listHotResources");
-        probes.MapRead("/livez", GetLive).WithName("getLive");
-        probes.MapRead("/readyz", GetReady).WithName("getReady");
-        probes.MapRead("/healthz", GetReady).WithName("getHealth");
-        document.MapRead("/openapi.yaml", (ContractDocument document) => TypedResults.Text(document.Yaml, "application/yaml"));
-        document.MapRead("/openapi.json", (ContractDocument document) => TypedResults.Text(document.Json, "application/json"));
-        document.MapRead($"{ProblemKind.Address}{{code}}", GetProblem);
+        service.MapMethods("/v1/status", Methods.GetAndHead, GetStatus).WithName("getStatus");
+        // No specific permission is required: the handler filters the result to the resources that the client may read.
+        service.MapGroup("").WithPermission(null).MapMethods("/v1/hot", Methods.GetAndHead, ListHot).WithName("listHotResources");
+        service.MapHealthProbes();
+        document.MapMethods("/openapi.yaml", Methods.GetAndHead, (ContractDocument document) =>
+            TypedResults.Text(document.Yaml, "application/yaml")
+        );
+        document.MapMethods("/openapi.json", Methods.GetAndHead, (ContractDocument document) =>
+            TypedResults.Text(document.Json, "application/json")
+        );
+        document.MapMethods($"{ProblemKind.Address}{{code}}", Methods.GetAndHead, GetProblem);
     }
 
-    /// <summary>See the state of the instance</summary>
-    /// <remarks>The version, the instance and its connection to ZooKeeper. Answers also while ZooKeeper is away.</remarks>
-    private static Answer<StatusReply> GetStatus(Coordination coordination)
+    /// <summary>Get the instance's status</summary>
+    /// <remarks>
+    /// Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.
+    /// </remarks>
+    private static OkJson<StatusReply> GetStatus(Coordination coordination)
     {
         StoreStatus store = coordination.Status;
         long? timeout = (long?)store.SessionTimeout?.TotalMilliseconds;
         var zooKeeper = new ZooKeeperReply(store.SessionState, store.SessionId, timeout, store.Server, store.Ensemble);
-        return JsonAnswer.Ok(new StatusReply(ContractDocument.Version, coordination.InstanceId, store.Draining, zooKeeper));
+        return JsonResults.Ok(
+            new StatusReply(ContractDocument.Version, coordination.InstanceId, store.Draining, zooKeeper)
+            {
+                DiskFull = coordination.IsDiskFull ? true : null,
+            }
+        );
     }
 
-    /// <summary>Find what callers contend for most</summary>
+    /// <summary>List the most contended resources</summary>
     /// <remarks>
-    /// Names the locks, elections, semaphores and computed values for which callers of this instance waited longest in the last five minutes, or which were
-    /// held longest, or of which most leases were granted. Ask every instance for the whole picture. A few hundred are remembered, however many there are.
+    /// Ranks locks, elections, semaphores and single-flight values by wait time, hold time or number of grants over the last five minutes.
+    /// The statistics cover only this instance's clients, so query every instance for a complete picture. An instance tracks only the few
+    /// hundred busiest resources.
     /// </remarks>
-    private static Answer<HotReply> ListHot(HotQuery query, Coordination coordination, HttpContext context)
+    private static OkJson<HotReply> ListHot(HotQuery query, HotResources hot, HttpContext context)
     {
-        IReadOnlyList<HotResource> found = coordination.Hot.Find(query.By, query.Limit, AccessCheck.Readable(context, HotResource.Kinds));
-        return JsonAnswer.Ok(
+        IReadOnlyList<HotResource> found = hot.Find(query.By, query.Limit, AccessCheck.Readable(context, HotResource.Kinds));
+        return JsonResults.Ok(
             new HotReply(HotQuery.Measures[(int)query.By], (long)HotResources.Window.TotalMilliseconds, [.. found.Select(ToReply)])
         );
     }
@@ -60,17 +69,13 @@ internal static class ServiceEndpoints
         ProblemEntries.Find(code) is { } entry ? TypedResults.Text(entry) : TypedResults.NotFound();
 
     private static HotResourceReply ToReply(HotResource hot) =>
-        new(hot.Kind, hot.Name, hot.Grants, hot.Refusals, hot.Waits, (long)hot.Waited.TotalMilliseconds, (long)hot.Held.TotalMilliseconds);
-
-    /// <summary>Whether the process lives</summary>
-    /// <remarks>Says nothing of ZooKeeper: restarting the process would not bring it back.</remarks>
-    private static Answer<ProbeReply> GetLive() => JsonAnswer.Ok(new ProbeReply("live"));
-
-    /// <summary>Whether the instance can serve</summary>
-    /// <remarks>Needs a live ZooKeeper session, and fails as soon as the instance begins to shut down.</remarks>
-    private static Results<Answer<ProbeReply>, NotReady> GetReady(Coordination coordination)
-    {
-        StoreStatus store = coordination.Status;
-        return store.Connected && !store.Draining ? JsonAnswer.Ok(new ProbeReply("ready")) : new NotReady(store.Draining);
-    }
+        new(
+            hot.Kind,
+            hot.Name,
+            hot.Grants,
+            hot.Rejections,
+            hot.Waits,
+            (long)hot.Waited.TotalMilliseconds,
+            (long)hot.Held.TotalMilliseconds
+        );
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Service;
 
-/// <summary>The document's examples about the service itself.</summary>
+/// <summary>OpenAPI examples for the service endpoints.</summary>
 internal static class ServiceExamples
 {
     internal static readonly Examples All = new("")
@@ -15,7 +15,7 @@ internal static class ServiceExamples
                 """,
             ["listHotResources"] = """
                 { "by": "waits", "windowMs": 300000,
-                  "items": [{ "kind": "locks", "name": "report", "grants": 15, "refusals": 2, "waits": 12, "waitedMs": 3400, "heldMs": 9000 }] }
+                  "items": [{ "kind": "locks", "name": "report", "grants": 15, "rejections": 2, "waits": 12, "waitedMs": 3400, "heldMs": 9000 }] }
                 """,
             ["getLive"] = """{ "status": "live" }""",
             ["getReady"] = """{ "status": "ready" }""",

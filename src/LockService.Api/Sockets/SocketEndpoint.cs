@@ -2,24 +2,26 @@ using System.Diagnostics;
 using System.Net.WebSockets;
 using LockService.Api.Access;
 using LockService.Api.Problems;
-using LockService.Api.Requests;
+using LockService.Api.Telemetry;
+using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Sockets;
 
-/// <summary>One connection for many operations: every endpoint can be asked through it.</summary>
+/// <summary>The WebSocket endpoint, which multiplexes requests to all other endpoints over one connection.</summary>
 internal static class SocketEndpoint
 {
     internal const string Path = "/v1/socket";
 
-    /// <summary>The subprotocol, which says what messages mean.</summary>
+    /// <summary>The WebSocket subprotocol, which identifies the message format.</summary>
     internal const string Protocol = "lockservice.v1";
 
-    /// <summary>How often an idle connection is asked whether it lives, and how long it may take to answer.</summary>
+    /// <summary>The interval between pings, and the timeout for the pong.</summary>
     private static readonly TimeSpan s_pingInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// Takes connections. What comes behind this in the pipeline, routes included, also serves the requests that come through them: the same guards, limits,
-    /// permissions and handlers. So routing must begin here, and not in front of everything as it would by itself.
+    /// Adds WebSocket support and captures the rest of the pipeline, so that tunnelled requests pass through the same routing, limits,
+    /// permissions and handlers. Routing is added explicitly here; by default it would come first and be missing from the captured
+    /// pipeline.
     /// </summary>
     internal static void UseSockets(this WebApplication app)
     {
@@ -31,13 +33,6 @@ internal static class SocketEndpoint
             return next;
         });
         app.UseRouting();
-        app.Use(next =>
-            context =>
-            {
-                NameInPath.Unescape(context);
-                return next(context);
-            }
-        );
     }
 
     internal static void AddSockets(this WebApplicationBuilder builder) => builder.Services.AddSingleton<RequestPipeline>();
@@ -46,32 +41,32 @@ internal static class SocketEndpoint
         routes.MapGet(Path, ServeAsync).WithPermission(kind: null).ExcludeFromDescription();
 
     /// <summary>
-    /// A WebSocket with the subprotocol `lockservice.v1`. Each text message is one request, or an array of them:
-    /// `{ "id": 1, "post": "/v1/locks/report/acquire", "body": { "ttlMs": 30000 }, "key": "..." }`. `get`, `put` and `delete` work alike; `headers` takes conditions.
-    /// Each is answered by `{ "id": 1, "status": 200, "body": { ... } }` as soon as it is ready, in any order, alone or in arrays. `headers` is there if the answer has
-    /// some that matter. Events come as one message each, with `event`. `{ "cancel": 1 }` cancels a request, closing the connection all of them.
-    /// It is not in the document: no generated client could do anything with it.
+    /// Serves a WebSocket with the subprotocol <c>lockservice.v1</c>. Each text message is one request or an array of requests, such as
+    /// <c>{ "id": 1, "post": "/v1/locks/report/acquire", "body": { "ttlMs": 30000 } }</c>. Responses such as <c>{ "id": 1, "status": 200,
+    /// "body": { ... } }</c> are sent as they complete, in any order, singly or in arrays. <c>{ "cancel": 1 }</c> cancels one request, and
+    /// closing the connection cancels all. The endpoint is not in the OpenAPI document, because generated clients could not use it.
     /// </summary>
     private static async Task ServeAsync(
         HttpContext context,
         RequestPipeline pipeline,
-        ApiOptions options,
+        IOptions<ServerOptions> options,
         IHostApplicationLifetime lifetime
     )
     {
         if (!context.WebSockets.IsWebSocketRequest || !context.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
         {
             throw new ProblemException(
-                new ProblemResult(ProblemKind.InvalidRequest, $"This takes WebSockets with the subprotocol '{Protocol}'.")
+                new ProblemResult(ProblemKind.InvalidRequest, $"This endpoint requires a WebSocket with the subprotocol '{Protocol}'.")
             );
         }
 
-        using WebSocket socket = await AcceptAsync(context, options.MaxConnections);
-        // Each request has a trace of its own. This one would last for days.
+        using WebSocket socket = await AcceptAsync(context, options.Value.MaxConnections);
+        // Each tunnelled request gets its own trace, because the connection's trace could last for days.
         Activity.Current = null;
-        // Each request is asked anew who sent it. The connection ends all the same when its key has, so that its client comes again with another one.
+        // Each request is authenticated separately. Still close the connection when its credential ends, so that the client reconnects with
+        // a new one.
         using var closing = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, context.Caller?.Ended ?? default);
-        await new SocketSession(context, socket, pipeline.Next, closing.Token).RunAsync();
+        await new SocketSession(context, socket, request => pipeline.InvokeAsync(request, "websocket"), closing.Token).RunAsync();
     }
 
     private static async Task<WebSocket> AcceptAsync(HttpContext context, long limit)
@@ -82,16 +77,18 @@ internal static class SocketEndpoint
         }
         catch (InvalidOperationException)
         {
-            // So the server says that it has as many as it may have.
+            // Kestrel throws this when its limit on upgraded connections is reached.
             context.Response.Headers.Upgrade = default;
             context.Response.Headers.Connection = "close";
-            throw new ProblemException(new QuotaExceeded("sockets", limit, limit));
+            throw new ProblemException(new QuotaExceeded("sockets", limit, limit, "LockService:MaxConnections"));
         }
     }
 }
 
-/// <summary>All that serves a request, from its arrival on.</summary>
-internal sealed class RequestPipeline
+/// <summary>The middleware pipeline from routing onwards, for requests that are tunnelled through a WebSocket or an MCP call.</summary>
+internal sealed class RequestPipeline(TunnelTelemetry telemetry)
 {
-    internal RequestDelegate Next { get; set; } = _ => throw new InvalidOperationException("The pipeline is not built yet.");
+    internal RequestDelegate Next { private get; set; } = _ => throw new InvalidOperationException("The pipeline is not built yet.");
+
+    internal Task InvokeAsync(HttpContext context, string protocol) => telemetry.InvokeAsync(context, protocol, Next);
 }

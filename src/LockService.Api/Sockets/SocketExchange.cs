@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LockService.Api.Sockets;
 
 /// <summary>
-/// One request that came through a socket, in the place of the server's own: what serves it sees no difference. What it writes goes to the socket when it is
-/// complete; events go at once.
+/// Implements the HTTP features for one request that arrived over a WebSocket, so that middleware and handlers treat it like any other. The
+/// response is buffered and sent when it is complete; events are sent immediately.
 /// </summary>
 internal sealed class SocketExchange
     : IHttpRequestFeature,
@@ -15,6 +15,7 @@ internal sealed class SocketExchange
         IHttpRequestLifetimeFeature,
         IHttpRequestBodyDetectionFeature,
         IRequestBodyPipeFeature,
+        IEventWriter,
         IDisposable
 {
     private readonly SocketRequest _request;
@@ -22,20 +23,20 @@ internal sealed class SocketExchange
     private readonly Action _cut;
     private readonly bool _hasBody;
     private readonly CancellationTokenSource _aborted = new();
-    private readonly AnswerWriter _writer;
+    private readonly BodyWriter _writer;
     private readonly Stack<(Func<object, Task> Callback, object State)> _starting = new();
     private readonly Stack<(Func<object, Task> Callback, object State)> _completed = new();
-    private IHeaderDictionary _answerHeaders = new HeaderDictionary();
+    private IHeaderDictionary _responseHeaders = new HeaderDictionary();
     private PipeReader? _reader;
     private int _status = StatusCodes.Status200OK;
 
     /// <param name="request">The request.</param>
-    /// <param name="output">Where answers go.</param>
-    /// <param name="cut">Ends the whole connection, as a server does if an answer cannot be told to its end.</param>
+    /// <param name="output">The connection's output queue.</param>
+    /// <param name="cut">Aborts the whole connection, as Kestrel does when a response cannot be completed.</param>
     internal SocketExchange(SocketRequest request, SocketOutput output, Action cut)
     {
         (_request, _output, _cut) = (request, output, cut);
-        _writer = new AnswerWriter(this);
+        _writer = new BodyWriter(this);
         _hasBody = request.Body is not null;
         int query = request.Target.IndexOf('?', StringComparison.Ordinal);
         ((IHttpRequestFeature)this).Path = PathString.FromUriComponent(query < 0 ? request.Target : request.Target[..query]).Value!;
@@ -78,7 +79,9 @@ internal sealed class SocketExchange
 
     bool IHttpRequestBodyDetectionFeature.CanHaveBody => _hasBody;
 
-    /// <summary>The request's body. Only this has it from now on, and lets go what has been read: the request may last for hours.</summary>
+    /// <summary>
+    /// The request body. The reader takes ownership of it, so that the memory is freed once it is read; the request may last for hours.
+    /// </summary>
     public PipeReader Reader => _reader ??= PipeReader.Create(new ReadOnlySequence<byte>(_request.TakeBody()));
 
     int IHttpResponseFeature.StatusCode
@@ -91,8 +94,8 @@ internal sealed class SocketExchange
 
     IHeaderDictionary IHttpResponseFeature.Headers
     {
-        get => _answerHeaders;
-        set => _answerHeaders = value;
+        get => _responseHeaders;
+        set => _responseHeaders = value;
     }
 
     Stream IHttpResponseFeature.Body
@@ -101,7 +104,7 @@ internal sealed class SocketExchange
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Whether the answer's head is settled.</summary>
+    /// <summary>Whether the response's status and headers are final.</summary>
     public bool HasStarted { get; private set; }
 
     public Stream Stream => _writer.AsStream();
@@ -140,10 +143,18 @@ internal sealed class SocketExchange
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
         SendFileFallback.SendFileAsync(Stream, path, offset, count, cancellationToken);
 
-    /// <summary>Ends the connection: the client must not take what it has for the whole answer.</summary>
+    void IEventWriter.WriteStart() { }
+
+    /// <summary>The WebSocket has its own pings.</summary>
+    void IEventWriter.WriteHeartbeat() { }
+
+    void IEventWriter.Write(SentEvent sent) =>
+        _output.Add(static (output, state) => SocketResponse.WriteEvent(output, state.Id.Span, state.Event), (_request.Id, Event: sent));
+
+    /// <summary>Aborts the connection, so that the client cannot mistake a partial response for a complete one.</summary>
     public void Abort() => _cut();
 
-    /// <summary>Cancels this request alone.</summary>
+    /// <summary>Cancels only this request.</summary>
     internal void Cancel()
     {
         try
@@ -152,25 +163,25 @@ internal sealed class SocketExchange
         }
         catch (ObjectDisposedException)
         {
-            // It has been answered meanwhile.
+            // The request completed concurrently.
         }
     }
 
-    /// <summary>Has the request served, and the answer sent.</summary>
-    /// <param name="pipeline">What serves it.</param>
-    /// <param name="connection">What it knows of the connection.</param>
-    /// <param name="scopes">Makes the services of one request.</param>
-    /// <param name="forget">Called right before the answer is sent: its id may be used again then.</param>
+    /// <summary>Runs the request through the pipeline and queues its response.</summary>
+    /// <param name="pipeline">The middleware pipeline.</param>
+    /// <param name="connection">The features of the underlying connection.</param>
+    /// <param name="scopes">Creates the request's service scope.</param>
+    /// <param name="forget">Called just before the response is queued, after which the client may reuse the request id.</param>
     internal async Task RunAsync(RequestDelegate pipeline, IFeatureCollection connection, IServiceScopeFactory scopes, Action forget)
     {
         try
         {
             await pipeline(new DefaultHttpContext(FeaturesWith(connection)) { ServiceScopeFactory = scopes });
             await StartAsync();
-            if (_answerHeaders.ContentLength > _writer.Written.Length && !HttpMethods.IsHead(_request.Method))
+            if (_responseHeaders.ContentLength > _writer.Written.Length && !HttpMethods.IsHead(_request.Method))
             {
-                // Its handler stopped when it was cancelled. Half an answer is none, and half of a JSON would spoil the message that it comes in.
-                _answerHeaders = new HeaderDictionary();
+                // The handler was cancelled partway through the body. Discard the partial response and report the cancellation.
+                _responseHeaders = new HeaderDictionary();
                 _writer.Clear();
                 _status = StatusCodes.Status499ClientClosedRequest;
             }
@@ -178,7 +189,13 @@ internal sealed class SocketExchange
             forget();
             _output.Add(
                 static (output, exchange) =>
-                    SocketAnswer.Write(output, exchange._request.Id.Span, exchange._status, exchange._answerHeaders, exchange.AnswerBody),
+                    SocketResponse.Write(
+                        output,
+                        exchange._request.Id.Span,
+                        exchange._status,
+                        exchange._responseHeaders,
+                        exchange.ResponseBody
+                    ),
                 this
             );
         }
@@ -193,8 +210,8 @@ internal sealed class SocketExchange
 
     public void Dispose() => _aborted.Dispose();
 
-    /// <summary>As a server does, it drops what a handler writes although only the head was asked for.</summary>
-    private ReadOnlySpan<byte> AnswerBody => HttpMethods.IsHead(_request.Method) ? default : _writer.Written;
+    /// <summary>The response body, or nothing for a HEAD request.</summary>
+    private ReadOnlySpan<byte> ResponseBody => HttpMethods.IsHead(_request.Method) ? default : _writer.Written;
 
     private FeatureCollection FeaturesWith(IFeatureCollection connection)
     {
@@ -205,11 +222,12 @@ internal sealed class SocketExchange
         features.Set<IHttpRequestLifetimeFeature>(this);
         features.Set<IHttpRequestBodyDetectionFeature>(this);
         features.Set<IRequestBodyPipeFeature>(this);
+        features.Set<IEventWriter>(this);
         return features;
     }
 
-    /// <summary>Collects the answer's body, or passes events on.</summary>
-    private sealed class AnswerWriter(SocketExchange exchange) : PipeWriter
+    /// <summary>Collects the response body. Flushing waits until the socket has room, which applies backpressure to event streams.</summary>
+    private sealed class BodyWriter(SocketExchange exchange) : PipeWriter
     {
         private readonly ArrayBufferWriter<byte> _body = new(256);
 
@@ -234,11 +252,6 @@ internal sealed class SocketExchange
         public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
         {
             await exchange.StartAsync(cancellationToken);
-            if (exchange._answerHeaders.ContentType == EventStream.ContentType)
-            {
-                SocketAnswer.SendEvents(exchange._output, exchange._request.Id, _body);
-            }
-
             await exchange._output.RoomAsync().WaitAsync(cancellationToken);
             return new FlushResult(isCanceled: false, isCompleted: exchange._aborted.IsCancellationRequested);
         }

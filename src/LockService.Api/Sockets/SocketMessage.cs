@@ -6,15 +6,15 @@ using Microsoft.Net.Http.Headers;
 
 namespace LockService.Api.Sockets;
 
-/// <summary>One request of a message.</summary>
+/// <summary>One request in a WebSocket message.</summary>
 internal sealed class SocketRequest
 {
     private static readonly ReadOnlyMemory<byte> s_none = "null"u8.ToArray();
 
-    /// <summary>What the answer is to be told apart by, as the client wrote it; <c>null</c> if it wrote none.</summary>
+    /// <summary>The request id as the client wrote it in JSON, or the JSON literal <c>null</c> if it is missing.</summary>
     internal ReadOnlyMemory<byte> Id { get; set; } = s_none;
 
-    /// <summary>The request that is to be cancelled, as its id was written; empty for any other request.</summary>
+    /// <summary>For a cancellation: the id of the request to cancel, as JSON. Otherwise empty.</summary>
     internal ReadOnlyMemory<byte> Cancelled { get; set; }
 
     internal string Method { get; set; } = "";
@@ -26,13 +26,13 @@ internal sealed class SocketRequest
 
     internal IHeaderDictionary Headers { get; } = new HeaderDictionary();
 
-    /// <summary>What is wrong with it, before anybody looks at what it asks for.</summary>
+    /// <summary>The errors found while parsing the request.</summary>
     internal RequestErrors Errors { get; } = new();
 
-    /// <summary>Whether an answer can be told apart.</summary>
+    /// <summary>Whether the request has an id to which a response can refer.</summary>
     internal bool HasId => !Id.Equals(s_none);
 
-    /// <returns>The body, which this keeps no longer.</returns>
+    /// <returns>The body. This object drops its reference to it.</returns>
     internal ReadOnlyMemory<byte> TakeBody()
     {
         ReadOnlyMemory<byte> body = Body ?? default;
@@ -41,35 +41,39 @@ internal sealed class SocketRequest
     }
 }
 
-/// <summary>Reads what comes through a socket.</summary>
+/// <summary>Parses WebSocket messages into requests.</summary>
 internal static class SocketMessage
 {
-    /// <summary>The most bytes of an id.</summary>
+    /// <summary>The maximum size of a request id in bytes.</summary>
     private const int MaxId = 64;
 
-    /// <summary>The most characters of a header, which is kept as long as the request lasts.</summary>
+    /// <summary>The maximum length of a header value. Headers stay in memory for the whole request.</summary>
     private const int MaxHeader = 2048;
 
-    /// <summary>Around a body there are the request and perhaps an array.</summary>
+    /// <summary>Allows two extra levels for the request object and the enclosing array.</summary>
     private static readonly JsonReaderOptions s_options = new() { MaxDepth = ContractJson.MaxDepth + 2 };
 
-    /// <summary>Headers that mean something for one request. All others are the connection's.</summary>
+    /// <summary>The headers that a request may set. Host and credentials come from the connection.</summary>
     private static readonly HashSet<string> s_headers = new(StringComparer.OrdinalIgnoreCase)
     {
         HeaderNames.Accept,
+        HeaderNames.Baggage,
         HeaderNames.ContentType,
         HeaderNames.IfMatch,
         HeaderNames.IfNoneMatch,
         HeaderNames.TraceParent,
         HeaderNames.TraceState,
         IdempotencyKey.Header,
+        IdempotencyRetention.Header,
         "Last-Event-ID",
         WaitPreference.Header,
         "X-Request-Id",
     };
 
-    /// <summary>Reads the requests of a message. They keep none of its bytes: one of them may last for hours, and the message may be long.</summary>
-    /// <exception cref="JsonException">It is no JSON.</exception>
+    /// <summary>
+    /// Parses a message. The requests copy what they need, so that a long-running request does not keep a large message in memory.
+    /// </summary>
+    /// <exception cref="JsonException">The message is not valid JSON.</exception>
     internal static List<SocketRequest> Read(ReadOnlySpan<byte> message)
     {
         try
@@ -78,7 +82,7 @@ internal static class SocketMessage
         }
         catch (InvalidOperationException e)
         {
-            throw new JsonException("It has a text that is no Unicode.", e);
+            throw new JsonException("The message contains a string that is not valid Unicode.", e);
         }
     }
 
@@ -99,7 +103,7 @@ internal static class SocketMessage
             }
         }
 
-        // Throws if anything follows.
+        // Throws if there is trailing content.
         reader.Read();
         return requests;
     }
@@ -121,17 +125,17 @@ internal static class SocketMessage
 
         if (request.Cancelled.IsEmpty && request.Method.Length == 0)
         {
-            request.Errors.Add("get", "is required, or post, put or delete, with a path.");
+            request.Errors.Add("get", "is required, or post, put, patch or delete, with a path.");
         }
 
         if (request.Cancelled.IsEmpty && !request.HasId)
         {
-            request.Errors.Add("id", "is required: a number or a text of your choice.");
+            request.Errors.Add("id", "is required: a number or string of your choice.");
         }
 
         if (request.Body is not null && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)))
         {
-            // Nobody would read it, and the request may last for hours.
+            // No handler would read the body, so it would stay in memory for the whole request, which may last for hours.
             request.Errors.Add("body", $"cannot be given together with {request.Method.ToLowerInvariant()}.");
         }
 
@@ -192,7 +196,7 @@ internal static class SocketMessage
         }
         else
         {
-            request.Errors.Add(reader.GetString()!, "is not a known member.");
+            request.Errors.Add(reader.GetString()!, "is not a known field.");
             reader.Read();
             reader.Skip();
         }
@@ -202,6 +206,7 @@ internal static class SocketMessage
         reader.ValueTextEquals("post"u8) ? HttpMethods.Post
         : reader.ValueTextEquals("get"u8) ? HttpMethods.Get
         : reader.ValueTextEquals("put"u8) ? HttpMethods.Put
+        : reader.ValueTextEquals("patch"u8) ? HttpMethods.Patch
         : reader.ValueTextEquals("delete"u8) ? HttpMethods.Delete
         : reader.ValueTextEquals("head"u8) ? HttpMethods.Head
         : null;
@@ -216,7 +221,7 @@ internal static class SocketMessage
             return id;
         }
 
-        request.Errors.Add(member, $"must be a number or a text of at most {MaxId} bytes.");
+        request.Errors.Add(member, $"must be a number or a string of at most {MaxId} bytes.");
         return request.Id;
     }
 
@@ -228,7 +233,7 @@ internal static class SocketMessage
             return reader.GetString()!;
         }
 
-        request.Errors.Add(member, "must be a text.");
+        request.Errors.Add(member, "must be a string.");
         reader.Skip();
         return "";
     }
@@ -241,7 +246,7 @@ internal static class SocketMessage
             return bytes;
         }
 
-        request.Errors.Add("base64", "must be a text in base64.");
+        request.Errors.Add("base64", "must be a Base64 string.");
         reader.Skip();
         return [];
     }
@@ -262,7 +267,7 @@ internal static class SocketMessage
             string value = ReadText(ref reader, $"headers.{name}", request);
             if (!s_headers.Contains(name))
             {
-                request.Errors.Add($"headers.{name}", "cannot be given for one request.");
+                request.Errors.Add($"headers.{name}", "cannot be set on an individual request.");
             }
             else if (value.Length > MaxHeader)
             {
@@ -279,7 +284,7 @@ internal static class SocketMessage
         }
     }
 
-    /// <summary>A copy of the value that begins here.</summary>
+    /// <summary>Returns a copy of the JSON value at the reader's position.</summary>
     private static byte[] ReadValue(ref Utf8JsonReader reader, ReadOnlySpan<byte> message)
     {
         int start = (int)reader.TokenStartIndex;

@@ -5,28 +5,32 @@ using LockService.Api.Guards;
 namespace LockService.Api.Sockets;
 
 /// <summary>
-/// Sends what is ready: all that has become so while the last message was on its way goes as one, in an array. A client that does not read is cut off, by
-/// time or by the bytes that wait for it.
+/// The output queue of a WebSocket. Responses that complete while a message is being sent are batched into the next message as an array. A
+/// client that does not read is disconnected after a timeout, or when too many bytes are queued.
 /// </summary>
 /// <param name="socket">The connection.</param>
-/// <param name="cut">Ends it.</param>
+/// <param name="cut">Aborts the connection.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="count">Hears how many bytes more, or fewer, wait to be read, but for those that a connection has room for.</param>
+/// <param name="count">
+/// Receives each change in the number of unread bytes, excluding those that fit in the connection's write buffer.
+/// </param>
 internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider clock, Action<int> count)
 {
-    /// <summary>Long answers wait until less than this waits.</summary>
+    /// <summary>Writers that flush wait while at least this many bytes are queued.</summary>
     private const int LongBytes = 1024 * 1024;
 
-    /// <summary>More than this is not kept for anybody: an answer has little more than 4 MiB, and few of them pass while others wait.</summary>
+    /// <summary>
+    /// The connection is aborted if more than this is queued. Backpressure normally keeps the queue to a few responses of about 4 MiB.
+    /// </summary>
     private const int MaxBytes = 32 * 1024 * 1024;
 
-    /// <summary>A buffer that was larger is not used again.</summary>
+    /// <summary>Buffers that grew beyond this size are not reused.</summary>
     private const int KeptBytes = 1024 * 1024;
 
-    /// <summary>Nor is one that was larger than this, if there is nothing to send for the moment: there may be thousands of silent connections.</summary>
+    /// <summary>The largest buffer kept while there is nothing to send, because there may be thousands of idle connections.</summary>
     private const int IdleBytes = 16 * 1024;
 
-    /// <summary>How long one message may take to be read.</summary>
+    /// <summary>The deadline for the client to read one message.</summary>
     private static readonly TimeSpan s_readingTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
@@ -39,9 +43,9 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
     private TaskCompletionSource? _room;
     private bool _isOver;
 
-    /// <summary>Adds one object to what is to be sent; nothing any more once that is over.</summary>
-    /// <param name="write">Writes it.</param>
-    /// <param name="state">What is written.</param>
+    /// <summary>Queues one JSON object for sending. Does nothing after the output has ended.</summary>
+    /// <param name="write">Writes the object to the buffer.</param>
+    /// <param name="state">The argument for <paramref name="write"/>.</param>
     internal void Add<T>(Action<IBufferWriter<byte>, T> write, T state)
     {
         bool isTooMuch;
@@ -57,7 +61,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
             write(_ready, state);
             _count++;
             isTooMuch = _ready.WrittenCount > MaxBytes;
-            change = CountAnew();
+            change = Recount();
             if (_sending.IsCompleted)
             {
                 _sending = SendAsync();
@@ -75,7 +79,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
         }
     }
 
-    /// <summary>Waits until the client has read most of what it was sent.</summary>
+    /// <summary>Waits until the queue is short enough to accept more output.</summary>
     internal Task RoomAsync()
     {
         lock (_gate)
@@ -86,7 +90,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
         }
     }
 
-    /// <summary>Takes nothing more, and waits until everything has been sent. Whoever waits for room need not any more.</summary>
+    /// <summary>Stops accepting output, releases blocked writers, and waits until the queue has been sent.</summary>
     internal Task EndAsync()
     {
         lock (_gate)
@@ -103,7 +107,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
 
     private async Task SendAsync()
     {
-        // Others that are ready at this moment come along.
+        // Yield, so that other responses that complete at the same time join this batch.
         await Task.Yield();
         while (Take() is { Length: > 0 } message)
         {
@@ -121,7 +125,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
             catch (Exception e)
                 when (e is WebSocketException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
             {
-                // The connection is over, and whoever reads from it ends the rest.
+                // The connection has failed. Aborting it makes the receive loop clean up the session.
                 _ = EndAsync();
                 cut();
                 return;
@@ -135,7 +139,7 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
         lock (_gate)
         {
             _sentBytes = 0;
-            change = CountAnew();
+            change = Recount();
         }
 
         if (change != 0)
@@ -144,15 +148,18 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
         }
     }
 
-    /// <returns>The change since it was counted last.</returns>
-    private int CountAnew()
+    /// <returns>The change in unread bytes since the previous call.</returns>
+    private int Recount()
     {
         int before = _countedBytes;
-        _countedBytes = Math.Max(0, _sentBytes + _ready.WrittenCount - UnreadAnswers.LongBytes);
+        _countedBytes = Math.Max(0, _sentBytes + _ready.WrittenCount - UnreadResponses.LongBytes);
         return _countedBytes - before;
     }
 
-    /// <returns>Nothing if nothing is ready. The sending is over then, in the eyes of whoever adds something.</returns>
+    /// <returns>
+    /// The next message, or empty if the queue is empty. In that case the send loop is marked as finished, so that the next Add restarts
+    /// it.
+    /// </returns>
     private ReadOnlyMemory<byte> Take()
     {
         lock (_gate)

@@ -13,29 +13,33 @@ using Microsoft.Net.Http.Headers;
 
 namespace LockService.Api.Sockets;
 
-/// <summary>One client's connection.</summary>
+/// <summary>Serves the requests of one WebSocket connection.</summary>
 /// <remarks>
-/// 1. A message is read as a whole, and its requests begin in their order, without waiting for each other.
-/// 2. Each goes the way of a request of its own, with the connection's credentials, and is answered when it is ready.
-/// 3. A client that leaves cancels all of them. If the instance shuts down, or the client's permission ends, they are answered, and then the connection is closed:
-/// what has no answer then was not begun.
+/// <list type="number">
+/// <item>Each message is read completely. Its requests start in order and then run concurrently.</item>
+/// <item>Each request passes through the normal pipeline with the connection's credentials, and its response is sent when it
+/// completes.</item>
+/// <item>If the client disconnects, all its requests are cancelled.</item>
+/// <item>If the instance shuts down or the client's credential ends, the requests in flight get their responses and the connection is then
+/// closed. A request that got no response was never started.</item>
+/// </list>
 /// </remarks>
 internal sealed partial class SocketSession(HttpContext opened, WebSocket socket, RequestDelegate pipeline, CancellationToken closing)
 {
-    /// <summary>Requests that may be under way at one moment.</summary>
+    /// <summary>The maximum number of requests in flight on one connection.</summary>
     private const int MaxRequests = 10_000;
 
-    /// <summary>The most bytes of a message: a few of the largest bodies, or thousands of usual requests.</summary>
+    /// <summary>The maximum size of a message: enough for a few of the largest JSON bodies, or thousands of typical requests.</summary>
     private const int MaxMessageBytes = 4 * 1024 * 1024;
 
-    /// <summary>What a buffer has at first.</summary>
+    /// <summary>The initial size of the receive buffer.</summary>
     private const int BufferBytes = 16 * 1024;
 
-    /// <summary>A buffer that was larger is not used again.</summary>
+    /// <summary>Buffers that grew beyond this size are not reused.</summary>
     private const int KeptBytes = 64 * 1024;
 
-    /// <summary>How long a client may take to answer that the connection is closed.</summary>
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(2);
+    /// <summary>The timeout for the client's part of the close handshake.</summary>
+    private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, SocketExchange> _open = new(StringComparer.Ordinal);
     private readonly IServiceScopeFactory _scopes = opened.RequestServices.GetRequiredService<IServiceScopeFactory>();
@@ -46,13 +50,15 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
     private SocketOutput _output = null!;
     private volatile bool _hasLeft;
 
-    /// <summary>Requests whose answers are not with the output yet. Far below zero once no other one may begin.</summary>
+    /// <summary>
+    /// The number of requests whose responses are not queued yet. It is set to int.MinValue when the session stops accepting requests.
+    /// </summary>
     private int _serving;
 
     internal async Task RunAsync()
     {
-        UnreadAnswers unread = opened.RequestServices.GetRequiredService<UnreadAnswers>();
-        var waiting = new UnreadAnswer(CallerAddress.NameOf(opened), opened.Abort);
+        UnreadResponses unread = opened.RequestServices.GetRequiredService<UnreadResponses>();
+        var waiting = new UnreadResponse(CallerAddress.NameOf(opened), opened.Abort);
         _output = new SocketOutput(socket, opened.Abort, _clock, change => unread.Count(waiting, change));
         using CancellationTokenRegistration stop = closing.UnsafeRegister(_ => EndIfIdle(), null);
         Task receiving = ReceiveAsync(opened.RequestAborted);
@@ -64,23 +70,23 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
                 await socket
                     .CloseOutputAsync(
                         WebSocketCloseStatus.EndpointUnavailable,
-                        "The instance shuts down, or the permission has ended. Connect again.",
+                        "The instance is shutting down, or the credential is no longer valid. Reconnect.",
                         opened.RequestAborted
                     )
-                    .WaitAsync(s_farewell, _clock);
+                    .WaitAsync(s_closeTimeout, _clock);
             }
 
-            await receiving.WaitAsync(_idle.Task.IsCompleted ? s_farewell : Timeout.InfiniteTimeSpan, _clock);
+            await receiving.WaitAsync(_idle.Task.IsCompleted ? s_closeTimeout : Timeout.InfiniteTimeSpan, _clock);
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException or TimeoutException)
         {
-            // The client has gone without a word, or does not read any more.
+            // The client disconnected without a close handshake, or stopped reading.
         }
         finally
         {
             if (!receiving.IsCompleted)
             {
-                // It was told that the connection is closed, and says nothing.
+                // The client did not complete the close handshake.
                 opened.Abort();
             }
 
@@ -91,7 +97,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
                 exchange.Cancel();
             }
 
-            // The server takes the connection back afterwards, and requests use it for as long as they last.
+            // Wait for all requests to finish: they use the connection's features, which Kestrel recycles once this method returns.
             EndIfIdle();
             await Task.WhenAll(_idle.Task, sending);
             unread.Forget(waiting);
@@ -99,7 +105,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         }
     }
 
-    /// <summary>What requests know of the connection that they came through.</summary>
+    /// <summary>Copies the connection-level features that tunnelled requests need.</summary>
     internal static FeatureCollection ConnectionOf(IFeatureCollection features)
     {
         var connection = new FeatureCollection();
@@ -111,7 +117,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         return connection;
     }
 
-    private async Task ReceiveAsync(CancellationToken cancellation)
+    private async Task ReceiveAsync(CancellationToken cancellationToken)
     {
         var buffer = new ArrayBufferWriter<byte>(BufferBytes);
         LongBody? longMessage = null;
@@ -121,12 +127,12 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
             {
                 ValueWebSocketReceiveResult received = await socket.ReceiveAsync(
                     buffer.GetMemory(BufferBytes),
-                    longMessage?.Over ?? cancellation
+                    longMessage?.Over ?? cancellationToken
                 );
                 buffer.Advance(received.Count);
                 if (received.MessageType == WebSocketMessageType.Close)
                 {
-                    await CloseAsync(cancellation);
+                    await CloseAsync(cancellationToken);
                     return;
                 }
 
@@ -134,8 +140,8 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
                 {
                     await socket.CloseOutputAsync(
                         WebSocketCloseStatus.MessageTooBig,
-                        $"A message has {MaxMessageBytes} bytes at most.",
-                        cancellation
+                        $"A message must not exceed {MaxMessageBytes} bytes.",
+                        cancellationToken
                     );
                     return;
                 }
@@ -156,7 +162,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         }
         catch (ProblemException e)
         {
-            await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, e.Problem.Kind.Code, cancellation);
+            await socket.CloseOutputAsync(WebSocketCloseStatus.PolicyViolation, e.Problem.Kind.Code, cancellationToken);
         }
         finally
         {
@@ -164,13 +170,13 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         }
     }
 
-    /// <summary>The client has closed its side.</summary>
-    private async Task CloseAsync(CancellationToken cancellation)
+    /// <summary>Completes a close handshake that the client started.</summary>
+    private async Task CloseAsync(CancellationToken cancellationToken)
     {
         await _output.EndAsync();
         if (socket.State == WebSocketState.CloseReceived)
         {
-            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, cancellation);
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, cancellationToken);
         }
     }
 
@@ -192,7 +198,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         {
             if (!request.Errors.None)
             {
-                Refuse(request, new InvalidRequest(request.Errors));
+                Reject(request, new InvalidRequest(request.Errors));
             }
             else if (!request.Cancelled.IsEmpty)
             {
@@ -218,7 +224,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         {
             if (serving > MaxRequests)
             {
-                Refuse(request, new QuotaExceeded("requests of one connection", MaxRequests, MaxRequests));
+                Reject(request, new QuotaExceeded("requests in flight on one WebSocket", MaxRequests, MaxRequests));
             }
             else
             {
@@ -227,7 +233,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         }
         catch (Exception e)
         {
-            // The pipeline answers whatever goes wrong in it. This went wrong around it.
+            // The pipeline handles its own exceptions, so this is a bug in the tunnel itself.
             Log.Failed(_log, e, request.Method);
             opened.Abort();
         }
@@ -242,23 +248,27 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         using var exchange = new SocketExchange(request, _output, opened.Abort);
         if (!_open.TryAdd(id, exchange))
         {
-            request.Errors.Add("id", "is that of another request, which is not answered yet.");
-            Refuse(request, new InvalidRequest(request.Errors));
+            request.Errors.Add("id", "is already used by a request that is still in flight.");
+            Reject(request, new InvalidRequest(request.Errors));
             return;
         }
 
-        // Who the client is was said when the connection was opened, and to whom it speaks.
+        // The host, the path base and the credentials come from the request that opened the connection.
         request.Headers.Host = opened.Request.Headers.Host;
         request.Headers.Authorization = opened.Request.Headers.Authorization;
+        IHttpRequestFeature tunnelled = exchange;
+        tunnelled.Scheme = opened.Request.Scheme;
+        tunnelled.PathBase = opened.Request.PathBase.Value ?? "";
+        tunnelled.RawTarget = tunnelled.PathBase + request.Target;
         await exchange.RunAsync(pipeline, _connection, _scopes, () => _open.TryRemove(id, out _));
     }
 
-    private void Refuse(SocketRequest request, ProblemResult problem)
+    private void Reject(SocketRequest request, ProblemResult problem)
     {
         var headers = new HeaderDictionary { [HeaderNames.ContentType] = ProblemResult.ContentType };
         _output.Add(
-            static (output, one) => SocketAnswer.Write(output, one.Id.Span, one.Problem.Kind.Status, one.Headers, one.Body),
-            (request.Id, Problem: problem, Headers: headers, Body: problem.ToJson(opened.TraceIdentifier))
+            static (output, one) => SocketResponse.Write(output, one.Id.Span, one.Problem.Kind.Status, one.Headers, one.Body),
+            (request.Id, Problem: problem, Headers: headers, Body: problem.ToJson(opened.TraceIdentifier, opened.Request.PathBase))
         );
     }
 
@@ -272,7 +282,7 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Error, "A {Method} that came through a socket failed; the connection is ended")]
+        [LoggerMessage(1, LogLevel.Error, "A {Method} request over a WebSocket failed; the connection is aborted")]
         internal static partial void Failed(ILogger log, Exception exception, string method);
     }
 }

@@ -1,8 +1,10 @@
-using System.Diagnostics.Metrics;
+using System.Diagnostics;
 using LockService.Api.Access;
 using LockService.Api.Hosting;
+using LockService.Api.Problems;
 using LockService.Api.Requests;
 using OpenTelemetry;
+using OpenTelemetry.Instrumentation.AspNetCore;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -11,14 +13,12 @@ using OpenTelemetry.Trace;
 namespace LockService.Api.Telemetry;
 
 /// <summary>
-/// Has OpenTelemetry collect what the service measures. Metrics are always there for Prometheus. Metrics, traces and logs are sent by OTLP if one of the
-/// standard variables says where to: a trace that nobody reads costs nothing.
+/// Sets up OpenTelemetry. Metrics are always available to Prometheus. If a standard variable names an OTLP endpoint, metrics, traces and
+/// logs are also sent there. Without an endpoint, tracing is not registered and costs nothing.
 /// </summary>
 internal static class TelemetrySetup
 {
-    private const string Disabled = "OTEL_SDK_DISABLED";
-
-    private static readonly string[] s_endpoints =
+    private static readonly string[] s_otlpEndpoints =
     [
         "OTEL_EXPORTER_OTLP_ENDPOINT",
         "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
@@ -26,20 +26,15 @@ internal static class TelemetrySetup
         "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT",
     ];
 
-    /// <summary>The recipes, the client of ZooKeeper, the server, and the runtime.</summary>
-    private static readonly string[] s_meters =
-    [
-        "LockService.Recipes",
-        "LockService.ZooKeeper",
-        RequestMetrics.MeterName,
-        "Microsoft.AspNetCore.Server.Kestrel",
-        "System.Runtime",
-    ];
+    /// <summary>The names of the meters and activity sources of the service and of its retry pipelines.</summary>
+    private static readonly string[] s_sources = [TunnelTelemetry.SourceName, "LockService.Recipes", "LockService.ZooKeeper", "Polly"];
 
-    private static readonly string[] s_sources = [RequestTraces.Source, "LockService.Recipes", "LockService.ZooKeeper"];
+    /// <summary>In seconds. The default buckets start at 5 ms, and most requests are faster than that.</summary>
+    private static readonly double[] s_durationBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10];
 
     internal static void AddTelemetry(this WebApplicationBuilder builder)
     {
+        builder.Services.AddSingleton<TunnelTelemetry>();
         if (IsDisabled(builder.Configuration))
         {
             return;
@@ -47,31 +42,35 @@ internal static class TelemetrySetup
 
         OpenTelemetryBuilder telemetry = builder
             .Services.AddOpenTelemetry()
-            // What the variables say counts more.
+            // The detector comes last so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the defaults.
             .ConfigureResource(resource =>
                 resource
                     .AddService("lockservice", serviceVersion: typeof(TelemetrySetup).Assembly.GetName().Version!.ToString(3))
                     .AddEnvironmentVariableDetector()
             )
-            .WithMetrics(metrics => metrics.AddMeter(s_meters).AddView(ViewOf).AddPrometheusExporter());
-        if (Array.Exists(s_endpoints, name => !string.IsNullOrEmpty(builder.Configuration[name])))
+            .WithMetrics(metrics =>
+                metrics
+                    .AddAspNetCoreInstrumentation()
+                    .AddRuntimeInstrumentation()
+                    .AddMeter(s_sources)
+                    .AddView(TunnelTelemetry.RequestDuration, new ExplicitBucketHistogramConfiguration { Boundaries = s_durationBuckets })
+                    // These are recorded for every buffer and every request. They add nothing to the runtime and request metrics.
+                    .AddView("aspnetcore.memory_pool.*", MetricStreamConfiguration.Drop)
+                    .AddView("aspnetcore.routing.match_attempts", MetricStreamConfiguration.Drop)
+                    // Polly's durations repeat those of the commit pipeline and the ZooKeeper client. Its event counter stays.
+                    .AddView("resilience.polly.pipeline.duration", MetricStreamConfiguration.Drop)
+                    .AddView("resilience.polly.strategy.attempt.duration", MetricStreamConfiguration.Drop)
+                    .AddPrometheusExporter()
+            );
+        if (Array.Exists(s_otlpEndpoints, name => !string.IsNullOrEmpty(builder.Configuration[name])))
         {
-            telemetry.WithTracing(tracing => tracing.AddSource(s_sources).SetSampler<AlwaysOnSampler>()).UseOtlpExporter();
+            telemetry.WithTracing(tracing => tracing.AddAspNetCoreInstrumentation(HideUrls).AddSource(s_sources)).UseOtlpExporter();
             builder.Services.Configure<OpenTelemetryLoggerOptions>(logs => logs.IncludeFormattedMessage = true);
-            builder.HidePaths<OpenTelemetryLoggerProvider>();
+            builder.HideSensitiveLogs<OpenTelemetryLoggerProvider>();
         }
     }
 
-    /// <summary>Traces requests, if somebody reads that. Comes behind routing, since the route is in the name, and before what answers.</summary>
-    internal static void UseTraces(this WebApplication app)
-    {
-        if (app.Services.GetService<TracerProvider>() is not null)
-        {
-            app.UseMiddleware<RequestTraces>();
-        }
-    }
-
-    /// <summary>Serves the metrics as Prometheus reads them.</summary>
+    /// <summary>Maps the Prometheus scrape endpoint.</summary>
     internal static void MapMetrics(this WebApplication app)
     {
         if (!IsDisabled(app.Configuration))
@@ -80,15 +79,33 @@ internal static class TelemetrySetup
         }
     }
 
-    private static bool IsDisabled(IConfiguration configuration) =>
-        string.Equals(configuration[Disabled], "true", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Adds the attributes that are known only after routing and authentication. Also used for tunnelled requests.</summary>
+    internal static void CompleteSpan(Activity span, HttpContext context)
+    {
+        span.SetTag("client.address", CallerAddress.Of(context));
 
-    /// <summary>What has a name that Prometheus takes.</summary>
-    private static MetricStreamConfiguration? ViewOf(Instrument instrument) =>
-        instrument.Name switch
+        // A path that matched no route could contain a lease id in any segment, so it is left out.
+        span.SetTag("url.path", context.GetEndpoint() is RouteEndpoint ? LoggedPath.Of(context) : null);
+        if (ErrorTypeOf(context) is { } error)
         {
-            // Prometheus keeps this ending for histograms.
-            var name when name.EndsWith(".count", StringComparison.Ordinal) => MetricStreamConfiguration.Drop,
-            _ => null,
-        };
+            span.SetTag("error.type", error).SetStatus(ActivityStatusCode.Error);
+        }
+    }
+
+    /// <summary>The problem code of a 5xx response; null for any other response.</summary>
+    internal static string? ErrorTypeOf(HttpContext context) =>
+        context.Response.StatusCode >= StatusCodes.Status500InternalServerError ? context.Features.Get<ProblemKind>()?.Code : null;
+
+    /// <summary>
+    /// A lease id is a secret, and the instrumentation records the raw path and query, which can contain one. Both are removed when the
+    /// span starts, so they stay out even if the request fails. A safe path is added when the span ends.
+    /// </summary>
+    private static void HideUrls(AspNetCoreTraceInstrumentationOptions options)
+    {
+        options.EnrichWithHttpRequest = (span, _) => span.SetTag("url.path", null).SetTag("url.query", null);
+        options.EnrichWithHttpResponse = (span, response) => CompleteSpan(span, response.HttpContext);
+    }
+
+    private static bool IsDisabled(IConfiguration configuration) =>
+        string.Equals(configuration["OTEL_SDK_DISABLED"], "true", StringComparison.OrdinalIgnoreCase);
 }

@@ -2,22 +2,28 @@ using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Terraform;
+using LockService.Contracts.Validation;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.OpenApi;
 
 namespace LockService.Api.Terraform;
 
-/// <summary>What Terraform says of a lock that it takes or gives back. Up to version 1.11 it says nothing of one that it is forced to end.</summary>
-/// <param name="State">The state, as the path names it.</param>
-/// <param name="Texts">All that it says, under its own names.</param>
-/// <param name="Key">Under which key the request may be repeated: the ID, unless it has another one. Null only if it says nothing.</param>
+/// <summary>The lock info that Terraform sends with LOCK and UNLOCK. Up to version 1.11, force-unlock sends an empty body.</summary>
+/// <param name="State">The state's name from the path.</param>
+/// <param name="Texts">All fields of the lock info, under Terraform's names.</param>
+/// <param name="Key">
+/// The idempotency key: the Idempotency-Key header if present, and otherwise the lock ID. Null if the request has neither.
+/// </param>
 internal readonly record struct StateLock(string State, IReadOnlyDictionary<string, string> Texts, KeyedRequest? Key)
 {
-    /// <summary>What identifies the lock. All see it who cannot get it.</summary>
+    /// <summary>The field that identifies the lock. It is not a secret: every client that fails to get the lock sees it.</summary>
     internal const string IdMember = "ID";
 
     internal const string LockMethod = "LOCK";
@@ -29,12 +35,15 @@ internal readonly record struct StateLock(string State, IReadOnlyDictionary<stri
 
     private static readonly ProblemResult s_tooLarge = new(
         ProblemKind.TooLarge,
-        $"The body has more than {AcquireRequest.MaxMetadataBytes / 1024} KiB."
+        $"The request body is larger than {AcquireRequest.MaxMetadataBytes / 1024} KiB."
     );
+
+    /// <summary>The format of <c>ID</c> and <c>Who</c>, either of which may become the lock's owner.</summary>
+    internal static TextAttribute OwnerFormat { get; } = new(AcquireRequest.MaxOwnerLength);
 
     internal string? Id => Texts.GetValueOrDefault(IdMember);
 
-    /// <summary>Null if it does not say.</summary>
+    /// <summary>The user who runs Terraform, or null if the field is missing or empty.</summary>
     internal string? Who => Texts.GetValueOrDefault(WhoMember) is { Length: > 0 } who ? who : null;
 
     public static async ValueTask<StateLock> BindAsync(HttpContext context)
@@ -49,14 +58,14 @@ internal readonly record struct StateLock(string State, IReadOnlyDictionary<stri
             throw new ProblemException(new InvalidRequest(errors));
         }
 
-        // The ID alone tells which request it is: a forced unlock has it, and is otherwise empty.
+        // Only the ID goes into the request's digest, because a force-unlock sends the same ID with all other fields empty.
         string? id = texts.GetValueOrDefault(IdMember);
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         digest.AppendData(Encoding.UTF8.GetBytes(id ?? ""));
         return new StateLock(state, texts, IdempotencyKey.Read(context, digest, otherwise: id));
     }
 
-    /// <summary>The lock in Terraform's words. Of one that Terraform did not take its owner is all that can identify it.</summary>
+    /// <summary>Describes a holder in Terraform's format. If Terraform did not acquire the lock, the owner serves as the ID.</summary>
     internal static StateLockedProblem Describe(LockHolder holder) =>
         new()
         {
@@ -74,36 +83,33 @@ internal readonly record struct StateLock(string State, IReadOnlyDictionary<stri
                 body,
                 ContractJson.Of<IReadOnlyDictionary<string, string>>()
             ) ?? throw new JsonException();
-            errors.RequireMetadata(Body, texts, AcquireRequest.MaxMetadataBytes);
-            errors.RequireText(IdMember, texts.GetValueOrDefault(IdMember) ?? "", AcquireRequest.MaxOwnerLength);
+            // The fields become the lock's metadata, so the same limits apply.
+            new RequestValidator(errors, new RequestedResources()).Validate(new AcquireRequest { Metadata = texts });
+            errors.Validate(IdMember, texts.GetValueOrDefault(IdMember) ?? "", OwnerFormat);
             if (texts.GetValueOrDefault(WhoMember) is { Length: > 0 } who)
             {
-                errors.RequireText(WhoMember, who, AcquireRequest.MaxOwnerLength);
+                errors.Validate(WhoMember, who, OwnerFormat);
             }
 
             return texts;
         }
         catch (JsonException)
         {
-            errors.Add(Body, "must be a JSON object of texts, as Terraform sends it.");
+            errors.Add(Body, "must be a JSON object with string values, as Terraform sends it.");
             return new Dictionary<string, string>();
         }
     }
 }
 
-/// <summary>By which lock a write is allowed.</summary>
-/// <param name="Id">What Terraform calls the lock; null if the caller has taken none.</param>
+/// <summary>The ID of the lock under which Terraform writes a state.</summary>
+/// <param name="Id">Terraform's lock ID, or null if the client does not use locking.</param>
 internal readonly record struct LockIdInQuery(string? Id) : IEndpointParameterMetadataProvider
 {
     public static ValueTask<LockIdInQuery> BindAsync(HttpContext context)
     {
         var errors = new RequestErrors();
         string? id = PageQuery.ReadOne(context.Request.Query, StateLock.IdMember, errors);
-        if (id is not null)
-        {
-            errors.RequireText(StateLock.IdMember, id, AcquireRequest.MaxOwnerLength);
-        }
-
+        errors.Validate(StateLock.IdMember, id, StateLock.OwnerFormat);
         return errors.None ? new(new LockIdInQuery(id)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
@@ -112,14 +118,8 @@ internal readonly record struct LockIdInQuery(string? Id) : IEndpointParameterMe
             new ParameterMetadata(
                 ParameterLocation.Query,
                 StateLock.IdMember,
-                "The ID of a lock that Terraform has taken.",
-                new()
-                {
-                    Type = JsonSchemaType.String,
-                    MinLength = 1,
-                    MaxLength = AcquireRequest.MaxOwnerLength,
-                    Pattern = LeaseIds.Pattern,
-                }
+                "The ID of the lock that Terraform holds on this state.",
+                StateLock.OwnerFormat.ToSchema()
             )
         );
 }

@@ -1,14 +1,14 @@
 using System.Reflection;
 using LockService.Api.Problems;
-using LockService.Contracts;
+using LockService.Contracts.Terraform;
 using LockService.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Terraform;
 
-/// <summary>423: somebody else has the lock. Terraform shows its ID.</summary>
+/// <summary>423: another client holds the state's lock. Terraform displays the lock's ID.</summary>
 internal sealed class StateLocked(LockState state)
-    : ProblemResult(s_kind, Sentence(state), state.Holders is [var holder, ..] ? StateLock.Describe(holder) : new StateLockedProblem()),
+    : ProblemResult(s_kind, DetailOf(state), state.Holders is [var holder, ..] ? StateLock.Describe(holder) : new StateLockedProblem()),
         IEndpointMetadataProvider
 {
     private static readonly ProblemKind s_kind = new(
@@ -20,14 +20,14 @@ internal sealed class StateLocked(LockState state)
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(StateLockedProblem),
-        ExampleMembers = """
+        ExampleFields = """
             { "ID": "518e0cf3-3bc1-764e-c5ce-06ba408291d0", "Who": "ann@pc", "Operation": "OperationTypeApply", "Created": "2026-01-31T09:15:00.000Z" }
             """,
     };
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(s_kind));
 
-    private static string Sentence(LockState state) =>
+    private static string DetailOf(LockState state) =>
         state.Holders is [var holder, ..]
             ? $"The lock '{state.Name}' is held by '{holder.Owner}'."
             : $"The lock '{state.Name}' is not free.";

@@ -3,36 +3,45 @@ using LockService.Api.Access;
 using LockService.Api.Configuration;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Configuration;
 using LockService.Recipes;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Terraform;
 
-/// <summary>Writes a state in a transaction that proves who has its lock.</summary>
-internal sealed class StateWrite(string name, AnyBody body, Coordination coordination, HttpContext context)
+/// <summary>Writes a Terraform state in a transaction that is conditional on holding the state's lock.</summary>
+internal sealed class StateWrite(string name, AnyBody body, LockRecipe locks, TransactionRecipe transactions, HttpContext context)
 {
-    /// <summary>How long a write of a caller who has no lock holds it at most: longer than a transaction can take.</summary>
+    /// <summary>
+    /// The TTL of the temporary lock taken for a client that does not use locking. It exceeds the longest time that a transaction can take.
+    /// </summary>
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(3);
 
-    /// <summary>The same for a state that is written in pieces, on a line of 10 Mbit/s to ZooKeeper.</summary>
+    /// <summary>
+    /// The TTL of the temporary lock for a large state that is written in pieces. It allows for a 10 Mbit/s link to ZooKeeper.
+    /// </summary>
     private static readonly TimeSpan s_ttlInPieces = TimeSpan.FromSeconds(30);
 
-    /// <summary>How much longer such a write waits for the lock: until another one of the kind is over, or what a failed one has left.</summary>
+    /// <summary>
+    /// Added to the TTL to get the wait timeout, so that a write can outlast the temporary lock of a concurrent or failed write.
+    /// </summary>
     private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// For a caller who has taken the lock. Terraform writes every 20 seconds while it works; one version is left of that, so that the earlier ones stay in the
-    /// history.
+    /// Writes the state for a client that holds the lock. Terraform saves its state every 20 seconds during an apply. Writes under the same
+    /// lock replace each other, so that they do not push earlier runs out of the history.
     /// </summary>
-    internal async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> UnderLockAsync(
+    internal async Task<Results<TaggedJson<ConfigReply>, StateLocked, LeaseLost>> UnderLockAsync(
         string id,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        FoundLease? found = await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, id, cancellation);
-        ReadableProof.Require(context, found?.Principal, "locks", name);
-        // Whom Terraform names as its user is what the caller says. Next to a principal it is a comment only.
+        FoundLease? found = await locks.FindLeaseAsync(name, StateLock.IdMember, id, cancellationToken);
+        LeaseOwnership.Require(context, found?.Principal, "locks", name);
+        // The user name that Terraform sends is unverified. If there is an authenticated principal, record that as the author instead.
         string user = found?.Holder.Owner ?? "";
         NewConfig state = context.Principal is { } principal
             ? new(body.Bytes, body.ContentType, principal, $"lock {id} of {user}")
@@ -40,16 +49,19 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
         return await RunAsync(
             found?.LeaseId ?? "",
             KeyOf(id),
-            cancellation,
+            cancellationToken,
             new TransactionOperation.PutConfig(name, state with { ReplacesSameComment = true })
         );
     }
 
-    /// <summary>For a caller who has not: the write takes the lock, and gives it back in its transaction. So nobody else has it then.</summary>
-    internal async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> WithoutLockAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Writes the state for a client that does not use locking. The write takes a temporary lock and releases it in the same transaction,
+    /// so it cannot overwrite a state that another client has locked.
+    /// </summary>
+    internal async Task<Results<TaggedJson<ConfigReply>, StateLocked, LeaseLost>> WithoutLockAsync(CancellationToken cancellationToken)
     {
         string caller = CallerAddress.NameOf(context);
-        TimeSpan ttl = body.Bytes.Length > Recipes.Configuration.MaxWholeBytes ? s_ttlInPieces : s_ttl;
+        TimeSpan ttl = body.Bytes.Length > Recipes.Configuration.ConfigurationRecipe.MaxWholeBytes ? s_ttlInPieces : s_ttl;
         var options = new AcquireOptions
         {
             Ttl = ttl,
@@ -57,7 +69,7 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
             Owner = caller,
             Principal = context.Principal,
         };
-        AcquireResult taken = await coordination.Locks.AcquireAsync(name, options, cancellation);
+        AcquireResult taken = await locks.AcquireAsync(name, options, cancellationToken);
         if (taken is AcquireResult.Held held)
         {
             return new StateLocked(held.States[0]);
@@ -67,42 +79,42 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
         var state = new NewConfig(body.Bytes, body.ContentType, caller, Comment: null);
         try
         {
-            Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost> answer = await RunAsync(
+            Results<TaggedJson<ConfigReply>, StateLocked, LeaseLost> answer = await RunAsync(
                 leaseId,
                 body.Key,
-                cancellation,
+                cancellationToken,
                 new TransactionOperation.PutConfig(name, state),
                 new TransactionOperation.Release(leaseId)
             );
             if (body.Key is { Replayed: true })
             {
-                // An earlier request has written the state, and given back its own lock.
-                await coordination.Locks.ReleaseAsync(name, leaseId, key: null);
+                // An earlier attempt already wrote the state, so the transaction did not run and this attempt's lock is still held.
+                await locks.ReleaseAsync(name, leaseId, key: null);
             }
 
             return answer;
         }
         catch (CoordinationException e) when (e is not (StoreUnavailableException or EffectUnknownException))
         {
-            await coordination.Locks.ReleaseAsync(name, leaseId, key: null);
+            await locks.ReleaseAsync(name, leaseId, key: null);
             throw;
         }
     }
 
-    private async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> RunAsync(
+    private async Task<Results<TaggedJson<ConfigReply>, StateLocked, LeaseLost>> RunAsync(
         string leaseId,
         KeyedRequest? key,
-        CancellationToken cancellation,
+        CancellationToken cancellationToken,
         params TransactionOperation[] operations
     ) =>
-        await coordination.Transactions.RunAsync([new TransactionCondition.Lease(leaseId)], operations, [], key, cancellation)
+        await transactions.RunAsync([new TransactionCondition.Lease(leaseId)], operations, [], key, cancellationToken)
             is TransactionAnswer.Done { Succeeded: true, Results: [{ Config: { } written }, ..] }
-            ? new TaggedAnswer<ConfigReply>(written.ToReply(), written.Tag)
+            ? new TaggedJson<ConfigReply>(written.ToReply(), written.Tag)
             : new LeaseLost();
 
     /// <summary>
-    /// Terraform repeats requests that get no answer. Under one lock it writes each state once, so that a copy that comes late must not replace what was
-    /// written since.
+    /// Derives an idempotency key from the lock ID and the state's content. Terraform retries requests that get no response, and a delayed
+    /// duplicate must not overwrite a newer state. Terraform never writes the same state twice under one lock.
     /// </summary>
     private KeyedRequest? KeyOf(string id)
     {

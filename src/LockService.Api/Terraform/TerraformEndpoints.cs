@@ -4,23 +4,31 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Configuration;
 using LockService.Recipes;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Terraform;
 
 /// <summary>
-/// States of Terraform and OpenTofu, for their backend <c>http</c>. A state is a configuration key, and its lock a lock, both of the same name. So history,
-/// rollback and breaking are those of keys and locks.
+/// The <c>http</c> state backend for Terraform and OpenTofu. A state is stored as a configuration key and protected by a lock of the same
+/// name, so history, rollback and force-release work through the ordinary endpoints.
 /// </summary>
 internal static class TerraformEndpoints
 {
     private const string Word = "terraform";
 
-    /// <summary>The longest lease. Terraform renews nothing, and an apply that lasts longer cannot write its state.</summary>
+    /// <summary>The maximum TTL, because Terraform never renews its lock. An apply that runs for longer cannot write its state.</summary>
     private static readonly TimeSpan s_lockTtl = TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs);
 
-    /// <summary>For a copy of a request that is still being served. Terraform gives up at 409, and repeats its request at 503.</summary>
+    /// <summary>
+    /// Reports a duplicate of an in-flight request as 503 instead of 409, because Terraform retries on 503 but gives up on 409.
+    /// </summary>
     private static readonly ProblemKind s_stillServed = ProblemKind.IdempotencyInProgress with
     {
         Status = StatusCodes.Status503ServiceUnavailable,
@@ -30,11 +38,11 @@ internal static class TerraformEndpoints
     {
         RouteGroupBuilder states = routes
             .MapGroup("/terraform")
-            .WithTag("Terraform", "States of Terraform and OpenTofu, with locks.")
-            .WithMetadata(TerraformExamples.All, OtherKeyPlace.Password)
+            .WithTag("Terraform", "An HTTP state backend with locking for Terraform and OpenTofu.")
+            .WithMetadata(TerraformExamples.All, AlternativeKeyLocation.Password)
             .WithStoreProblems()
             .WithPermission("config", isNamedInPath: false);
-        states.MapRead("/{name}", GetAsync).WithName("getTerraformState").WithProblems(ProblemKind.TooLarge);
+        states.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getTerraformState").WithProblems(ProblemKind.TooLarge);
         states
             .MapPost("/{name}", PutAsync)
             .WithName("putTerraformState")
@@ -47,75 +55,79 @@ internal static class TerraformEndpoints
             .WithProblems(ProblemKind.OutcomeUnknown)
             .TakingIdempotencyKeys();
 
-        // The document cannot tell of these: OpenAPI 3.1 knows neither method.
+        // OpenAPI 3.1 cannot describe the LOCK and UNLOCK methods.
         RouteGroupBuilder locks = states.MapGroup("").ExcludeFromDescription().WithPermission("locks", Verb.Use, isNamedInPath: false);
         locks.MapMethods("/{name}", [StateLock.LockMethod], LockAsync).TakingIdempotencyKeys(s_stillServed);
         locks.MapMethods("/{name}", [StateLock.UnlockMethod], UnlockAsync).TakingIdempotencyKeys(s_stillServed);
     }
 
-    /// <summary>Get a state of Terraform</summary>
-    /// <remarks>The state `shop` is the configuration key `terraform:shop`: `/v1/config/terraform:shop/history` lists its earlier versions.</remarks>
-    private static async Task<Results<BodyAnswer, ConfigNotFound>> GetAsync(
+    /// <summary>Get a Terraform state</summary>
+    /// <remarks>
+    /// The state `shop` is stored as the configuration key `terraform:shop`, so `/v1/config/terraform:shop/history` lists its earlier
+    /// versions.
+    /// </remarks>
+    private static async Task<Results<ConfigValueResult, ConfigNotFound>> GetAsync(
         NameInPath path,
-        Coordination coordination,
+        ConfigurationRecipe configuration,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         string name = NameOf(context, path.Name);
-        ConfigValue? state = await coordination.Configuration.GetAsync(name, version: null, known: null, TimeSpan.Zero, cancellation);
-        return state is null ? new ConfigNotFound(name, version: null) : new BodyAnswer(state, state.State.EntityTag());
+        ConfigValue? state = await configuration.GetAsync(name, version: null, known: null, TimeSpan.Zero, cancellationToken);
+        return state is null ? new ConfigNotFound(name, version: null) : new ConfigValueResult(state, state.State.EntityTag());
     }
 
-    /// <summary>Write a state of Terraform</summary>
+    /// <summary>Write a Terraform state</summary>
     /// <remarks>
-    /// With `ID`, that of a lock, only as long as this lock is held. Without it only if nobody holds one. Terraform takes the lock with the methods `LOCK` and
-    /// `UNLOCK` on the same path, of which this document cannot tell. The state `shop` has the lock `terraform:shop`: `/v1/locks/terraform:shop` shows who has it.
+    /// With `ID`, the write succeeds only while the lock with that ID is held. Without `ID`, it succeeds only if the state is not locked.
+    /// Terraform locks the state with the `LOCK` and `UNLOCK` methods on the same path, which OpenAPI cannot describe. The state `shop`
+    /// uses the lock `terraform:shop`, which you can inspect at `/v1/locks/terraform:shop`.
     /// </remarks>
-    private static async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> PutAsync(
+    private static async Task<Results<TaggedJson<ConfigReply>, StateLocked, LeaseLost>> PutAsync(
         AnyBody body,
         LockIdInQuery id,
-        Coordination coordination,
+        LockRecipe locks,
+        TransactionRecipe transactions,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        // A write takes the lock or relies on it, and its refusal tells who has it.
+        // A write also needs permission on the lock: it acquires or checks the lock, and its error response reveals the holder.
         string name = NameOf(context, body.Name, alsoUsed: "locks");
-        var write = new StateWrite(name, body, coordination, context);
-        return id.Id is null ? await write.WithoutLockAsync(cancellation) : await write.UnderLockAsync(id.Id, cancellation);
+        var write = new StateWrite(name, body, locks, transactions, context);
+        return id.Id is null ? await write.WithoutLockAsync(cancellationToken) : await write.UnderLockAsync(id.Id, cancellationToken);
     }
 
-    /// <summary>Remove a state of Terraform</summary>
-    /// <remarks>With its history, even if somebody has the lock. It is no error if there is none.</remarks>
-    private static async Task<Answer<ConfigRemovedReply>> RemoveAsync(
+    /// <summary>Delete a Terraform state</summary>
+    /// <remarks>Deletes the state and its history, even if the state is locked. Succeeds even if the state does not exist.</remarks>
+    private static async Task<OkJson<ConfigRemovedReply>> RemoveAsync(
         NameInPath path,
         KeyInHeader key,
-        Coordination coordination,
+        ConfigurationRecipe configuration,
         HttpContext context
     )
     {
         string name = NameOf(context, path.Name);
-        await coordination.Configuration.RemoveAsync(name, StateCondition.None, key.Request);
-        return JsonAnswer.Ok(new ConfigRemovedReply(name));
+        await configuration.RemoveAsync(name, StateCondition.None, key.Request);
+        return JsonResults.Ok(new ConfigRemovedReply(name));
     }
 
     private static async Task<Results<Ok, StateLocked, LeaseLost>> LockAsync(
         StateLock wanted,
+        ConfigurationRecipe configuration,
+        LockRecipe locks,
         Coordination coordination,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         string name = NameOf(context, wanted.State);
-        // While ZooKeeper is away, the lock waits for it.
-        if (
-            coordination.Status.Connected
-            && await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, wanted.Id!, cancellation) is null
-        )
+        // Skip the quota check while ZooKeeper is unavailable: the check would fail, whereas the acquire waits for the reconnection.
+        if (coordination.Status.Connected && await locks.FindLeaseAsync(name, StateLock.IdMember, wanted.Id!, cancellationToken) is null)
         {
-            // After the apply it would be too late to learn that there is no room for its state.
-            await coordination.Configuration.RequireRoomAsync(name, cancellation);
+            // Check the storage quota now. After the apply it would be too late to find out that the state cannot be saved.
+            await configuration.RequireRoomAsync(name, cancellationToken);
         }
 
         var options = new AcquireOptions
@@ -126,51 +138,51 @@ internal static class TerraformEndpoints
             Metadata = wanted.Texts,
             Key = wanted.Key,
         };
-        return await coordination.Locks.AcquireAsync(name, options, cancellation) switch
+        return await locks.AcquireAsync(name, options, cancellationToken) switch
         {
             AcquireResult.Granted => TypedResults.Ok(),
             AcquireResult.Held held => new StateLocked(held.States[0]),
-            // A late copy of a request whose lock was given back since.
+            // A delayed duplicate of a request whose lock has since been released.
             _ => new LeaseLost(),
         };
     }
 
     private static async Task<Results<Ok, StateLocked>> UnlockAsync(
         StateLock given,
-        Coordination coordination,
+        LockRecipe locks,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         string name = NameOf(context, given.State);
         if (given.Id is null)
         {
-            // That is "force-unlock", which does not pass on the ID that it was told.
+            // "terraform force-unlock" does not send the lock ID that the user entered.
             AccessCheck.Require(context, Verb.Admin, "locks", name);
-            await coordination.Locks.ForceReleaseAsync(
+            await locks.ForceReleaseAsync(
                 name,
                 new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "force-unlock" }
             );
             return TypedResults.Ok();
         }
 
-        FoundLease? found = await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, given.Id, cancellation);
-        ReadableProof.Require(context, found?.Principal, "locks", name);
-        if (await coordination.Locks.ReleaseAsync(name, found?.LeaseId ?? "", given.Key))
+        FoundLease? found = await locks.FindLeaseAsync(name, StateLock.IdMember, given.Id, cancellationToken);
+        LeaseOwnership.Require(context, found?.Principal, "locks", name);
+        if (await locks.ReleaseAsync(name, found?.LeaseId ?? "", given.Key))
         {
             if (found is not null && given.Key!.Replayed)
             {
-                // What was released before is an earlier lock with the same ID.
-                await coordination.Locks.ReleaseAsync(name, found.LeaseId, key: null);
+                // The replayed result belongs to an earlier lock with the same ID, so the current lease still has to be released.
+                await locks.ReleaseAsync(name, found.LeaseId, key: null);
             }
 
             return TypedResults.Ok();
         }
 
-        LockState present = await coordination.Locks.GetAsync(name, cancellation);
+        LockState present = await locks.GetAsync(name, cancellationToken);
         return present.Holders.Count == 0 ? TypedResults.Ok() : new StateLocked(present);
     }
 
     private static string NameOf(HttpContext context, string state, string? alsoUsed = null) =>
-        ForeignName.Of(context, Word, NameInPath.Parameter, state, alsoUsed);
+        PrefixedName.Of(context, Word, NameInPath.Parameter, state, alsoUsed);
 }

@@ -2,7 +2,7 @@ using LockService.Api.OpenApi;
 
 namespace LockService.Api.Terraform;
 
-/// <summary>The document's examples about states of Terraform.</summary>
+/// <summary>OpenAPI examples for the Terraform endpoints.</summary>
 internal static class TerraformExamples
 {
     private const string State =

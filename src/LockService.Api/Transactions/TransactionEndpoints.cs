@@ -5,20 +5,21 @@ using LockService.Api.OpenApi;
 using LockService.Api.Problems;
 using LockService.Api.Queues;
 using LockService.Api.Requests;
-using LockService.Contracts;
+using LockService.Contracts.Transactions;
 using LockService.Recipes;
+using LockService.Recipes.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Transactions;
 
-/// <summary>Several changes at once, or none of them.</summary>
+/// <summary>The endpoint for transactions across several resources.</summary>
 internal static class TransactionEndpoints
 {
     public static void MapTransactions(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder transactions = routes
             .MapGroup("/v1/transactions")
-            .WithTag("Transactions", "Several changes at once, on conditions: all of them or none.")
+            .WithTag("Transactions", "Atomic, conditional changes across several resources.")
             .WithMetadata(TransactionExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);
@@ -31,61 +32,65 @@ internal static class TransactionEndpoints
             .TakingIdempotencyKeys();
     }
 
-    /// <summary>Change several things at once</summary>
+    /// <summary>Run a transaction</summary>
     /// <remarks>
-    /// If all conditions of `if` hold, `then` is done, otherwise `else`: all of it in one ZooKeeper transaction. So a consumer acknowledges its message, counts
-    /// it and stores its result at once, and only while it still holds its lock. Operations act in order, each on what those before it left. One that is
-    /// refused undoes all: the answer is its own problem, with `index`. A transaction of nothing but reads shows one moment.
+    /// Applies the operations in `then` if all conditions in `if` are met, and otherwise those in `else`, in one atomic ZooKeeper
+    /// transaction. For example, a consumer can acknowledge a message, increment a counter and store a result together, and only while it
+    /// holds a lock. Operations run in order, and each sees the effects of the preceding ones. If one fails, nothing is applied, and the
+    /// response is that operation's error with its `index`. A read-only transaction returns a consistent snapshot.
     /// </remarks>
-    private static async Task<Results<Answer<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost>> RunAsync(
+    private static async Task<Results<OkJson<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost>> RunAsync(
         NamelessCommand<TransactionRequest> command,
-        Coordination coordination,
+        TransactionRecipe transactions,
         HttpContext context,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         string caller = CallerAddress.NameOf(context);
-        TransactionAnswer result = await coordination.Transactions.RunAsync(
+        TransactionAnswer result = await transactions.RunAsync(
             [.. command.Body.If.Select(condition => condition.ToRecipe())],
             [.. command.Body.Then.Select(operation => operation.ToRecipe(caller))],
             [.. command.Body.Else.Select(operation => operation.ToRecipe(caller))],
             command.Key,
-            cancellation
+            cancellationToken
         );
-        if (result is TransactionAnswer.Refused refused)
+        if (result is TransactionAnswer.Rejected rejected)
         {
-            return Refuse(refused);
+            return Reject(rejected);
         }
 
         var done = (TransactionAnswer.Done)result;
         IReadOnlyList<TransactionOperationRequest> operations = done.Succeeded ? command.Body.Then : command.Body.Else;
-        return JsonAnswer.Ok(
+        return JsonResults.Ok(
             new TransactionReply(done.Succeeded, [.. operations.Zip(done.Results, (operation, one) => operation.ToReply(one))])
         );
     }
 
-    private static Results<Answer<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost> Refuse(TransactionAnswer.Refused refused) =>
-        (refused.Result.Refusal, refused.Operation) switch
+    private static Results<OkJson<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost> Reject(
+        TransactionAnswer.Rejected rejected
+    ) =>
+        (rejected.Result.Rejection, rejected.Operation) switch
         {
-            (OperationRefusal.OutOfRange, TransactionOperation.Increment increment) => CounterOutOfRange
-                .WhenChanged(increment.Name, refused.Result.Value!.Value)
-                .At(refused.Index),
-            (OperationRefusal.StaleToken, TransactionOperation.Pass pass) => new StaleToken(pass.Resource, refused.Result.Value!.Value).At(
-                refused.Index
+            (OperationRejection.OutOfRange, TransactionOperation.Increment increment) => CounterOutOfRange
+                .WhenChanged(increment.Name, rejected.Result.Value!.Value)
+                .At(rejected.Index),
+            (OperationRejection.StaleToken, TransactionOperation.Pass pass) => new StaleToken(
+                pass.Resource,
+                rejected.Result.Value!.Value
+            ).At(rejected.Index),
+            (OperationRejection.QueueFull, TransactionOperation.Enqueue enqueue) => throw new ProblemException(
+                new ProblemResult(QueueProblems.Full, $"The queue '{enqueue.Queue}' is full.").At(rejected.Index)
             ),
-            (OperationRefusal.QueueFull, TransactionOperation.Enqueue enqueue) => throw new ProblemException(
-                new ProblemResult(QueueProblems.Full, $"The queue '{enqueue.Queue}' is full.").At(refused.Index)
+            (OperationRejection.NotFound, TransactionOperation.DeleteConfig delete) => throw new ProblemException(
+                new ProblemResult(ProblemKind.NotFound, $"The key '{delete.Key}' does not exist.").At(rejected.Index)
             ),
-            (OperationRefusal.NotFound, TransactionOperation.DeleteConfig delete) => throw new ProblemException(
-                new ProblemResult(ProblemKind.NotFound, $"There is no key '{delete.Key}'.").At(refused.Index)
-            ),
-            (OperationRefusal.TooLarge, _) => throw new ProblemException(
+            (OperationRejection.TooLarge, _) => throw new ProblemException(
                 new ProblemResult(
                     ProblemKind.TooLarge,
-                    "What a request with an Idempotency-Key writes and reads may have 900 KiB together."
-                ).At(refused.Index)
+                    "With an Idempotency-Key, the data that a transaction reads and writes must not exceed 900 KiB in total."
+                ).At(rejected.Index)
             ),
-            _ => new LeaseLost().At(refused.Index),
+            _ => new LeaseLost().At(rejected.Index),
         };
 
     private static T At<T>(this T problem, int index)

@@ -3,11 +3,17 @@ using LockService.Api.Configuration;
 using LockService.Api.Locks;
 using LockService.Api.Queues;
 using LockService.Contracts;
-using LockService.Recipes;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Fences;
+using LockService.Contracts.Queues;
+using LockService.Contracts.Transactions;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Transactions;
 
 namespace LockService.Api.Transactions;
 
-/// <summary>Transactions, from the terms of the contract to those of the recipes and back.</summary>
+/// <summary>Maps between the recipes' transaction types and the API's request and response types.</summary>
 internal static class TransactionTranslation
 {
     private static readonly JsonText s_null = new("null"u8.ToArray());
@@ -56,7 +62,7 @@ internal static class TransactionTranslation
             _ => new TransactionOperation.Read(ReadKind.Lock, operation.Read!.Lock!),
         };
 
-    /// <summary>What the operation's own endpoint answers.</summary>
+    /// <summary>Formats an operation's result like the response of the corresponding endpoint.</summary>
     internal static JsonText ToReply(this TransactionOperationRequest operation, OperationResult result) =>
         operation switch
         {
@@ -76,7 +82,7 @@ internal static class TransactionTranslation
 
     private static JsonText Json<T>(T reply) => new(JsonSerializer.SerializeToUtf8Bytes(reply, ContractJson.Of<T>()));
 
-    /// <summary>A tag that this service never gave is as good as one of another state. Without the quotes it is taken, too.</summary>
+    /// <summary>Parses an entity tag, with or without quotes. A malformed tag becomes -1, which matches no version.</summary>
     private static long TagOf(JsonText etag)
     {
         string text = JsonSerializer.Deserialize(etag.Utf8.Span, ContractJson.Of<JsonElement>())

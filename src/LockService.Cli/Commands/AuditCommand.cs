@@ -4,18 +4,22 @@ using LockService.Client;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl audit --kind locks --name report --since 1h</c></summary>
+/// <summary><c>lockctl audit</c></summary>
 internal static class AuditCommand
 {
-    internal static Command New()
+    internal static Command Create()
     {
-        var kind = new Option<string?>("--kind") { Description = "Only one kind of resource, such as locks." };
-        var name = new Option<string?>("--name") { Description = "Only one resource; needs --kind." };
-        var principal = new Option<string?>("--principal") { Description = "Only what one principal did." };
-        Option<Duration> since = Duration.NewOption("--since", "Only what was done in this time, such as 2h.", "forever");
-        Option<Duration> until = Duration.NewOption("--until", "Only what was done before that, such as 1h.", "0");
-        var limit = new Option<int>("--limit") { Description = "How many at most.", DefaultValueFactory = _ => 100 };
-        var command = new Command("audit", "Tell who did what, newest first, as far as the instance that answers remembers it.")
+        var kind = new Option<string?>("--kind") { Description = "Only this kind of resource, such as locks or queues." };
+        var name = new Option<string?>("--name") { Description = "Only this resource. Requires --kind." };
+        var principal = new Option<string?>("--principal") { Description = "Only requests from this principal." };
+        Option<Duration> since = Duration.CreateOption("--since", "Only entries newer than this, such as 2h.");
+        Option<Duration> until = Duration.CreateOption("--until", "Only entries older than this, such as 1h.");
+        var limit = new Option<int>("--limit") { Description = "The maximum number of entries.", DefaultValueFactory = _ => 100 };
+        var list = new CliCommand(
+            "list",
+            "List audit entries, newest first. Only the instance that handles this request is searched.",
+            "lockctl audit list --kind locks --name report --since 2h"
+        )
         {
             kind,
             name,
@@ -24,30 +28,24 @@ internal static class AuditCommand
             until,
             limit,
         };
-        command.SetAction(
-            async (parsed, cancellation) =>
+        list.Reads(async context =>
+        {
+            var filter = new AuditFilter
             {
-                await using LockServiceClient client = Shared.NewViewer(parsed);
-                var filter = new AuditFilter
-                {
-                    Kind = parsed.GetValue(kind),
-                    Name = parsed.GetValue(name),
-                    Principal = parsed.GetValue(principal),
-                    Since = Ago(parsed.GetValue(since)),
-                    Until = parsed.GetValue(until).Time == TimeSpan.Zero ? null : Ago(parsed.GetValue(until)),
-                    Limit = parsed.GetValue(limit),
-                };
-                await Row.PrintAsync(
-                    (await client.Audit.ListAsync(filter, cancellation)).Select(ResourceKind.RowOf).ToAsyncEnumerable(),
-                    ResourceKind.AuditColumns,
-                    parsed.GetValue(Shared.Json)
-                );
-                return 0;
-            }
-        );
-        return command;
+                Kind = context.Get(kind),
+                Name = context.Get(name),
+                Principal = context.Get(principal),
+                Since = Ago(context.Get(since)),
+                Until = Ago(context.Get(until)),
+                Limit = context.Get(limit),
+            };
+            await context.PrintTableAsync(
+                (await context.Client.Audit.ListAsync(filter)).Select(ResourceKind.RowOf),
+                ResourceKind.AuditColumns
+            );
+        });
+        return new Command("audit", "Read the audit log.") { list };
     }
 
-    private static DateTimeOffset? Ago(Duration time) =>
-        time.Time == Timeout.InfiniteTimeSpan ? null : TimeProvider.System.GetUtcNow() - time.Time;
+    private static DateTimeOffset? Ago(Duration age) => age.Time > TimeSpan.Zero ? TimeProvider.System.GetUtcNow() - age.Time : null;
 }

@@ -2,46 +2,62 @@ using System.CommandLine;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl backup monday.backup --from /var/lib/lockservice</c>, <c>lockctl restore monday.backup --to /var/lib/lockservice</c></summary>
-/// <remarks>They work on files, which the service's program knows: no client of ZooKeeper can read all at one moment, or write versions and transactions.</remarks>
+/// <summary><c>lockctl backup</c> and <c>lockctl restore</c></summary>
+/// <remarks>
+/// Both delegate to the service's executable, which works directly on the store's files. A ZooKeeper client can neither read a consistent
+/// snapshot nor write znode versions and zxids.
+/// </remarks>
 internal static class BackupCommands
 {
-    internal static Command NewBackup() =>
-        New(
+    internal static Command CreateBackup() =>
+        Create(
             "backup",
-            "Write everything into one file, on the machine that has the store. The service may run.",
+            "Write the whole store to one file. Run this on the machine that has the store. The service can keep running.",
+            "lockctl backup monday.backup --from /var/lib/lockservice",
             new Option<string[]>("--from")
             {
-                Description = "The service's data directory; or ZooKeeper's dataDir, and once more for its dataLogDir.",
+                Description = "The service's data directory, or ZooKeeper's dataDir. Repeat the option for a separate dataLogDir.",
+                HelpName = "dir",
                 Required = true,
-            }
+            },
+            new Option<bool>("--salvage") { Description = "Back up an embedded store even if it has lost its latest changes." }
         );
 
-    internal static Command NewRestore() =>
-        New(
+    internal static Command CreateRestore() =>
+        Create(
             "restore",
-            "Make a new store of a backup.",
-            new Option<string[]>("--to") { Description = "A new data directory of the service." },
+            "Create a new store from a backup.",
+            "lockctl restore monday.backup --to /var/lib/lockservice-new",
+            new Option<string[]>("--to") { Description = "A new data directory for the embedded store.", HelpName = "dir" },
             new Option<string[]>("--to-zookeeper")
             {
-                Description = "A new directory, for what belongs into the dataDir of each server of a new ensemble.",
+                Description = "A new directory, to be copied into the dataDir of each server of a new ensemble.",
+                HelpName = "dir",
             }
         );
 
-    private static Command New(string name, string description, params Option<string[]>[] options)
+    private static CliCommand Create(string name, string description, string example, params Option[] options)
     {
-        var file = new Argument<string>("file") { Description = "The backup." };
-        var command = new Command(name, description) { file };
+        var file = new Argument<string>("file") { Description = "The backup file." };
+        var command = new CliCommand(name, description, example) { file };
         Array.ForEach(options, command.Add);
         command.SetAction(
             (parsed, _) =>
                 ServiceProgram.RunAsync([
                     name,
                     parsed.GetRequiredValue(file),
-                    .. options.SelectMany(option => (parsed.GetValue(option) ?? []).SelectMany(value => new[] { option.Name, value })),
-                    .. parsed.GetValue(Shared.Json) ? [Shared.Json.Name] : Array.Empty<string>(),
+                    .. options.SelectMany(option => ArgumentsOf(option, parsed)),
+                    .. parsed.GetValue(CommonOptions.Json) ? [CommonOptions.Json.Name] : Array.Empty<string>(),
                 ])
         );
         return command;
     }
+
+    private static IEnumerable<string> ArgumentsOf(Option option, ParseResult parsed) =>
+        option switch
+        {
+            Option<string[]> list => (parsed.GetValue(list) ?? []).SelectMany(value => new[] { option.Name, value }),
+            Option<bool> flag when parsed.GetValue(flag) => [option.Name],
+            _ => [],
+        };
 }

@@ -6,58 +6,48 @@ namespace LockService.Cli.Commands;
 /// <summary><c>lockctl bench</c></summary>
 internal static class BenchCommand
 {
-    internal static Command New()
+    internal static Command Create()
     {
         var clients = new Option<int>("--clients")
         {
-            Description = "How many acquire at once, each a lock of its own.",
+            Description = "The number of concurrent clients. Each uses its own lock.",
             DefaultValueFactory = _ => 10,
         };
-        Option<Duration> time = Duration.NewOption("--time", "For how long.", "5s");
-        var command = new Command("bench", "Measure how many locks a second are acquired and released.") { clients, time };
-        command.SetAction(
-            async (parsed, cancellation) =>
+        Option<Duration> time = Duration.CreateOption("--time", "How long to measure.", "5s");
+        const string Description = "Measure the throughput and latency of acquire and release.";
+        return new CliCommand("bench", Description, "lockctl bench --clients 50 --time 10s") { clients, time }.Writes(async context =>
+        {
+            using var stop = new CancellationTokenSource(context.Get(time).Time);
+            long start = TimeProvider.System.GetTimestamp();
+            double[][] perClient = await Task.WhenAll(
+                Enumerable
+                    .Range(0, context.Get(clients))
+                    .Select(_ => RunAsync(context.Client.Locks, $"lockctl-bench:{Guid.NewGuid():N}", stop.Token))
+            );
+            double[] latencies = [.. perClient.SelectMany(one => one).Order()];
+            if (latencies.Length == 0)
             {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                long start = TimeProvider.System.GetTimestamp();
-                stop.CancelAfter(parsed.GetValue(time).Time);
-                double[][] all = await Task.WhenAll(
-                    Enumerable
-                        .Range(0, parsed.GetValue(clients))
-                        .Select(i => RunAsync(client.Locks, $"lockctl-bench:{Guid.NewGuid():N}", stop.Token))
-                );
-                double seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
-                double[] times = [.. all.SelectMany(one => one).Order()];
-                if (times.Length == 0)
-                {
-                    throw new InvalidOperationException("No lock was acquired in that time.");
-                }
-
-                double At(double share) => times[(int)(share * (times.Length - 1))];
-                Console.WriteLine(
-                    parsed.GetValue(Shared.Json)
-                        ? FormattableString.Invariant(
-                            $"{{\"perSecond\":{times.Length / seconds:0},\"medianMs\":{At(0.5):0.0},\"p99Ms\":{At(0.99):0.0}}}"
-                        )
-                        : FormattableString.Invariant(
-                            $"{times.Length / seconds:0} locks a second; half of them took {At(0.5):0.0} ms at most, 99 % {At(0.99):0.0} ms."
-                        )
-                );
-                return 0;
+                throw new InvalidOperationException("No lock was acquired in that time.");
             }
-        );
-        return command;
+
+            double rate = latencies.Length / TimeProvider.System.GetElapsedTime(start).TotalSeconds;
+            double Percentile(double fraction) => latencies[(int)(fraction * (latencies.Length - 1))];
+            Console.WriteLine(
+                context.IsJson
+                    ? $"{{\"perSecond\":{rate:0},\"medianMs\":{Percentile(0.5):0.0},\"p99Ms\":{Percentile(0.99):0.0}}}"
+                    : $"{rate:0} locks/s, median {Percentile(0.5):0.0} ms, p99 {Percentile(0.99):0.0} ms"
+            );
+        });
     }
 
-    /// <returns>How many milliseconds each acquisition took, with its release.</returns>
+    /// <returns>The duration of each acquire and release, in milliseconds.</returns>
     private static async Task<double[]> RunAsync(Locks locks, string name, CancellationToken stop)
     {
         var times = new List<double>();
         while (!stop.IsCancellationRequested)
         {
             long start = TimeProvider.System.GetTimestamp();
-            await using (await locks.TryAcquireAsync(name, cancellation: CancellationToken.None)) { }
+            await using (await locks.TryAcquireAsync(name, cancellationToken: CancellationToken.None)) { }
 
             times.Add(TimeProvider.System.GetElapsedTime(start).TotalMilliseconds);
         }

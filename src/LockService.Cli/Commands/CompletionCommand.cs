@@ -2,10 +2,10 @@ using System.CommandLine;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>source &lt;(lockctl completion bash)</c></summary>
+/// <summary><c>eval "$(lockctl completion bash)"</c></summary>
 internal static class CompletionCommand
 {
-    /// <summary>The command line itself knows what fits: the shells ask it.</summary>
+    /// <summary>Each script calls lockctl with System.CommandLine's <c>[suggest]</c> directive.</summary>
     private static readonly Dictionary<string, string> s_scripts = new()
     {
         ["bash"] = """
@@ -15,7 +15,7 @@ internal static class CompletionCommand
             }
             complete -o default -F _lockctl lockctl
             """,
-        // As a file among zsh's functions it is called, and else it is sourced.
+        // The script is called as a function if it is installed on the fpath, and sourced otherwise.
         ["zsh"] = """
             #compdef lockctl
             _lockctl() {
@@ -36,7 +36,7 @@ internal static class CompletionCommand
             end
             complete --command lockctl --no-files --arguments '(__lockctl)'
             """,
-        // What PowerShell hands over ends before the spaces at the cursor.
+        // PowerShell trims the spaces before the cursor, so the line is padded again.
         ["powershell"] = """
             Register-ArgumentCompleter -Native -CommandName lockctl -ScriptBlock {
               param($word, $line, $position)
@@ -46,14 +46,11 @@ internal static class CompletionCommand
             """,
     };
 
-    internal static Command New()
+    internal static Command Create()
     {
         var shell = new Argument<string>("shell") { Description = $"One of {string.Join(", ", s_scripts.Keys)}." };
         shell.AcceptOnlyFromAmong([.. s_scripts.Keys]);
-        var command = new Command("completion", "Print what makes a shell complete lockctl's commands: source <(lockctl completion bash)")
-        {
-            shell,
-        };
+        var command = new CliCommand("completion", "Print a shell completion script.", "eval \"$(lockctl completion bash)\"") { shell };
         command.SetAction(parsed => Console.WriteLine(s_scripts[parsed.GetValue(shell)!]));
         return command;
     }

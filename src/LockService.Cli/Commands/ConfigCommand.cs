@@ -1,143 +1,98 @@
 using System.CommandLine;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Configuration;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl config put app app.json</c></summary>
+/// <summary><c>lockctl config</c></summary>
 internal static class ConfigCommand
 {
-    private static readonly Argument<string> s_key = Shared.Name("key");
+    private static readonly Argument<string> s_key = CommonOptions.Name("key");
 
-    internal static Command New()
+    internal static Command Create() =>
+        new("config", "Read and write versioned configuration values.")
+        {
+            Get(),
+            Put(),
+            History(),
+            Rollback(),
+            Delete(),
+            ReadCommands.List(ResourceKind.Config, "List keys."),
+        };
+
+    private static CliCommand Get()
+    {
+        var version = new Option<long?>("--version") { Description = "Print an earlier version." };
+        return new CliCommand("get", "Print a key's value unchanged.", "lockctl config get app > app.json") { s_key, version }.Reads(
+            async context =>
+            {
+                string key = context.Get(s_key);
+                ConfigBody body = context.Get(version) is { } number
+                    ? await context.Client.Configuration.GetVersionAsync(key, number)
+                        ?? throw CommandContext.NotFound($"There is no version {number} of the key '{key}'.")
+                    : await context.Client.Configuration.GetAsync(key) ?? throw NotFound(context);
+                await using Stream output = Console.OpenStandardOutput();
+                await output.WriteAsync(body.Bytes);
+            }
+        );
+    }
+
+    private static CliCommand Put()
     {
         var file = new Argument<string>("file")
         {
-            Description = "The file with the value; - for the input.",
+            Description = "The file that contains the value. Standard input if omitted or -.",
             DefaultValueFactory = _ => "-",
         };
-        var earlier = new Option<long?>("--version") { Description = "An earlier version." };
-        var version = new Argument<long>("version") { Description = "The version, as history shows it." };
-        var comment = new Option<string?>("--comment") { Description = "Why, for the history." };
-        Option<string?> reason = OperatorCommands.NewReason();
-
-        var get = new Command("get", "Print the value of a key as it is.") { s_key, earlier };
-        get.SetAction(
-            async (parsed, cancellation) =>
+        var comment = new Option<string?>("--comment") { Description = "A comment for the key's history." };
+        return new CliCommand("put", "Set a key's value.", "lockctl config put app app.json") { s_key, file, comment }.Writes(
+            async context =>
             {
-                await using LockServiceClient client = Shared.NewViewer(parsed);
-                string key = parsed.GetValue(s_key)!;
-                if (
-                    await (
-                        parsed.GetValue(earlier) is { } wanted
-                            ? client.Configuration.FindVersionAsync(key, wanted, cancellation)
-                            : client.Configuration.FindAsync(key, cancellation)
-                    )
-                    is not { } body
-                )
-                {
-                    return Found(false);
-                }
-
-                await using Stream output = Console.OpenStandardOutput();
-                await output.WriteAsync(body.Bytes, cancellation);
-                return 0;
-            }
-        );
-
-        var put = new Command("put", "Set a key.") { s_key, file, comment };
-        put.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                await using Stream input = parsed.GetValue(file) is "-" or null
-                    ? Console.OpenStandardInput()
-                    : File.OpenRead(parsed.GetValue(file)!);
+                await using Stream input = context.Get(file) == "-" ? Console.OpenStandardInput() : File.OpenRead(context.Get(file));
                 using var body = new MemoryStream();
-                await input.CopyToAsync(body, cancellation);
-                Shared.Tell(
-                    parsed,
-                    (
-                        await client.Configuration.TryPutAsync(
-                            parsed.GetValue(s_key)!,
-                            body.ToArray(),
-                            comment: parsed.GetValue(comment),
-                            cancellation: cancellation
-                        )
-                    )!
-                );
-                return 0;
-            }
-        );
-
-        var history = new Command("history", "List the versions of a key, newest first.") { s_key };
-        history.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewViewer(parsed);
-                return await FindAsync(async () =>
-                {
-                    IReadOnlyList<ConfigReply> versions = await client.Configuration.GetHistoryAsync(parsed.GetValue(s_key)!, cancellation);
-                    await Row.PrintAsync(
-                        versions.Select(ResourceKind.RowOf).ToAsyncEnumerable(),
-                        ResourceKind.VersionColumns,
-                        parsed.GetValue(Shared.Json)
-                    );
-                });
-            }
-        );
-
-        var restore = new Command("restore", "Put the value of an earlier version again.") { s_key, version, reason };
-        restore.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                return await FindAsync(async () =>
-                    Shared.Tell(
-                        parsed,
-                        await client.Configuration.RollBackAsync(
-                            parsed.GetValue(s_key)!,
-                            parsed.GetValue(version),
-                            parsed.GetValue(reason),
-                            cancellation
-                        )
-                    )
+                await input.CopyToAsync(body);
+                context.Print(
+                    (await context.Client.Configuration.TryPutAsync(context.Get(s_key), body.ToArray(), comment: context.Get(comment)))!
                 );
             }
         );
+    }
 
-        var remove = new Command("rm", "Remove a key with its history.") { s_key, reason };
-        remove.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                return Found(await client.Configuration.RemoveAsync(parsed.GetValue(s_key)!, parsed.GetValue(reason), cancellation));
-            }
+    private static CliCommand History() =>
+        new CliCommand("history", "List a key's versions, newest first.", "lockctl config history app") { s_key }.Reads(async context =>
+        {
+            IReadOnlyList<ConfigReply> versions = await context.Client.Configuration.GetHistoryAsync(context.Get(s_key));
+            await context.PrintTableAsync(versions.Select(ResourceKind.RowOf), ResourceKind.VersionColumns);
+        });
+
+    private static CliCommand Rollback()
+    {
+        var version = new Argument<long>("version") { Description = "A version that 'config history' lists." };
+        return new CliCommand("rollback", "Make an earlier value the newest version.", "lockctl config rollback app 2")
+        {
+            s_key,
+            version,
+            CommonOptions.Reason,
+        }.Writes(async context =>
+            context.Print(
+                await context.Client.Configuration.RollBackAsync(
+                    context.Get(s_key),
+                    context.Get(version),
+                    context.Get(CommonOptions.Reason)
+                )
+            )
         );
-        return new Command("config", "Versioned configuration; `lockctl ls config` lists it.") { get, put, history, restore, remove };
     }
 
-    private static async Task<int> FindAsync(Func<Task> action)
-    {
-        try
-        {
-            await action();
-            return Found(true);
-        }
-        catch (LockServiceException e) when (e.Code == ErrorCodes.NotFound)
-        {
-            return Found(false);
-        }
-    }
+    private static CliCommand Delete() =>
+        new CliCommand("delete", "Delete a key and its history.", "lockctl config delete app") { s_key, CommonOptions.Reason }.Writes(
+            async context =>
+                await context.Client.Configuration.RemoveAsync(context.Get(s_key), context.Get(CommonOptions.Reason))
+                    ? 0
+                    : throw NotFound(context)
+        );
 
-    private static int Found(bool isThere)
-    {
-        if (!isThere)
-        {
-            ErrorOutput.Write("there is no such key, or no such version.");
-        }
-
-        return isThere ? 0 : ExitCodes.NotFree;
-    }
+    private static LockServiceException NotFound(CommandContext context) =>
+        CommandContext.NotFound($"There is no key '{context.Get(s_key)}'.");
 }

@@ -4,40 +4,41 @@ using LockService.Contracts;
 
 namespace LockService.Cli.Commands;
 
-/// <summary>A time as people write it.</summary>
-/// <param name="Time">The time; <see cref="Timeout.InfiniteTimeSpan"/> for ever.</param>
-/// <param name="Text">Such as <c>500ms</c>, <c>30s</c>, <c>5m</c>, <c>2h</c>, <c>1d</c> or <c>forever</c>.</param>
-internal readonly record struct Duration(TimeSpan Time, string Text)
+/// <summary>A duration on the command line.</summary>
+/// <param name="Time">The value; <see cref="Timeout.InfiniteTimeSpan"/> for <c>forever</c>.</param>
+/// <param name="Text">As typed, such as <c>500ms</c>, <c>30s</c>, <c>5m</c>, <c>2h</c>, <c>1d</c> or <c>forever</c>; null if not given.</param>
+internal readonly record struct Duration(TimeSpan Time, string? Text)
 {
     private const string Forever = "forever";
 
-    public override string ToString() => Text;
+    internal long Milliseconds => (long)Time.TotalMilliseconds;
 
-    /// <summary>An option that takes a time.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="description">What it is for.</param>
-    /// <param name="fallback">What holds without it.</param>
-    /// <param name="isTtl">Whether it says how long a lease lasts, for which there are limits.</param>
-    internal static Option<Duration> NewOption(string name, string description, string fallback, bool isTtl = false) =>
+    /// <summary>The value, or null if an option without a default was not given.</summary>
+    internal TimeSpan? IfGiven => Text is null ? null : Time;
+
+    public override string ToString() => Text ?? "";
+
+    /// <summary>Creates an option that takes a duration.</summary>
+    /// <param name="name">The option's name.</param>
+    /// <param name="description">The help text.</param>
+    /// <param name="fallback">The default value, if there is one.</param>
+    /// <param name="isTtl">Whether the value must be a valid lease TTL.</param>
+    internal static Option<Duration> CreateOption(string name, string description, string? fallback = null, bool isTtl = false) =>
         new(name)
         {
             Description = description,
             HelpName = "time",
-            DefaultValueFactory = _ => TryParse(fallback)!.Value,
+            DefaultValueFactory = _ => fallback is null ? default : TryParse(fallback)!.Value,
             CustomParser = result =>
             {
                 string text = result.Tokens[0].Value;
-                if (
-                    TryParse(text) is { } time
-                    && (!isTtl || time.Time.TotalMilliseconds is >= LeaseLimits.MinTtlMs and <= LeaseLimits.MaxTtlMs)
-                )
+                if (TryParse(text) is { } time && (!isTtl || time.Milliseconds is >= LeaseLimits.MinTtlMs and <= LeaseLimits.MaxTtlMs))
                 {
                     return time;
                 }
 
-                result.AddError(
-                    $"{name} must be a time {(isTtl ? "from 500ms to 24h" : $"such as 500ms, 30s, 5m, 2h, 1d or {Forever}")}, but is '{text}'."
-                );
+                string expected = isTtl ? "from 500ms to 24h" : $"such as 500ms, 30s, 5m, 2h, 1d or {Forever}";
+                result.AddError($"{name} must be a duration {expected}, but is '{text}'.");
                 return default;
             },
         };
@@ -49,7 +50,7 @@ internal readonly record struct Duration(TimeSpan Time, string Text)
             return new Duration(Timeout.InfiniteTimeSpan, text);
         }
 
-        int digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? end : text.Length;
+        int digits = text.TakeWhile(char.IsAsciiDigit).Count();
         if (!int.TryParse(text.AsSpan(0, digits), NumberStyles.None, CultureInfo.InvariantCulture, out int number))
         {
             return null;
@@ -60,8 +61,8 @@ internal readonly record struct Duration(TimeSpan Time, string Text)
             "ms" => TimeSpan.FromMilliseconds(number),
             "s" or "" => TimeSpan.FromSeconds(number),
             "m" => TimeSpan.FromMinutes(number),
-            "h" => TimeSpan.FromHours(number),
-            "d" => TimeSpan.FromDays(number),
+            "h" when number < TimeSpan.MaxValue.TotalHours => TimeSpan.FromHours(number),
+            "d" when number < TimeSpan.MaxValue.TotalDays => TimeSpan.FromDays(number),
             _ => null,
         };
         return time is { } known ? new Duration(known, text) : null;

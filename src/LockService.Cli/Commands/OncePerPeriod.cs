@@ -1,60 +1,92 @@
-using System.CommandLine;
 using LockService.Cli.Jobs;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Client.Calls;
+using LockService.Contracts.Locks;
 
 namespace LockService.Cli.Commands;
 
-/// <summary>Runs a command that others may run as well, and that is to be done once in a period. Only the service's time counts.</summary>
+/// <summary>Runs a command once per period, however many machines try. The period is measured by the service's clock.</summary>
 /// <remarks>
-/// 1. Whoever gets the lock runs the command, and releases the lock afterwards. It stays closed until the period is over (<see cref="LockOptions.MinHold"/>).
-/// 2. The others wait until it is closed, and have nothing to do then.
-/// 3. If the command fails, the lock is reopened, and the next one runs the command. If the machine dies, that happens when its lease has expired.
+/// <list type="number">
+/// <item>The client that acquires the lock runs the command. After the release, the minimum hold (<see cref="LockOptions.MinHold"/>) keeps
+/// the lock closed for the rest of the period.</item>
+/// <item>The other clients alternate between waiting for the lock and reading its state. They exit when they see that the command has succeeded.</item>
+/// <item>If the command fails, the lock is reopened, and the next waiter runs it. If the machine dies, its lease expires first.</item>
+/// <item>If the command succeeds near or after the end of the minimum hold, a plain release would grant the lock to a waiter, which could
+/// not distinguish this from step 3. So the runner first downgrades to a shared lease, which the waiters recognize as success, and releases
+/// when they have left.</item>
+/// </list>
 /// </remarks>
-internal sealed class OncePerPeriod(string name, TimeSpan period, LockOptions options)
+internal sealed class OncePerPeriod
 {
     internal static readonly TimeSpan Shortest = TimeSpan.FromSeconds(1);
     internal static readonly TimeSpan Longest = TimeSpan.FromDays(31);
 
+    /// <summary>The metadata key that distinguishes the shared lease of step 4 from that of an ordinary reader.</summary>
+    private const string MetadataKey = "oncePer";
+
     /// <summary>
-    /// By how much a run may come before the period is over, at most, and in parts of it. Nothing starts the same second each day, and once a year a day has 23 hours.
+    /// The next run may start a tenth of the period early, up to this. Cron starts imprecisely, and one day a year has 23 hours.
     /// </summary>
-    private static readonly TimeSpan s_mostEarly = TimeSpan.FromHours(2);
-    private const int EarlyPart = 10;
+    private static readonly TimeSpan s_maxEarly = TimeSpan.FromHours(2);
 
-    /// <summary>How long one who waits takes to see that there is nothing to do any more.</summary>
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(5);
+    /// <summary>Step 4 is skipped if the lock stays closed for this many poll intervals, because the waiters then see that instead.</summary>
+    private const int PollsToNotice = 3;
 
-    private readonly TimeSpan _early = Shorter(period / EarlyPart, s_mostEarly);
+    /// <summary>The longest time for which the runner waits for the waiters to leave.</summary>
+    private static readonly TimeSpan s_maxDismissal = TimeSpan.FromSeconds(15);
 
-    /// <param name="parsed">The command line.</param>
-    /// <param name="countsFailures">Whether the period counts as used although the command has failed.</param>
-    /// <returns>The command's exit code; 0 if another one has run it.</returns>
-    internal async Task<int> RunAsync(ParseResult parsed, bool countsFailures)
+    private static readonly TimeSpan s_minPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_maxPollInterval = TimeSpan.FromSeconds(2);
+
+    private readonly string _name;
+    private readonly LockOptions _options;
+    private readonly TimeSpan _pollInterval;
+
+    internal OncePerPeriod(string name, TimeSpan period, LockOptions options)
+    {
+        _name = name;
+        _pollInterval = TimeSpan.FromTicks(Math.Clamp(period.Ticks / 40, s_minPollInterval.Ticks, s_maxPollInterval.Ticks));
+        _options = options with
+        {
+            MinHold = period - Durations.Min(period / 10, s_maxEarly),
+            Metadata = new Dictionary<string, string>(options.Metadata) { [MetadataKey] = period.ToString("c") },
+        };
+    }
+
+    /// <param name="context">The invocation.</param>
+    /// <param name="countsFailures">Whether a failed command also uses up the period.</param>
+    /// <returns>The command's exit code; 0 if another client has run it.</returns>
+    internal async Task<int> RunAsync(CommandContext context, bool countsFailures)
     {
         using var signals = new Signals();
-        await using LockServiceClient client = Shared.NewClient(parsed);
         try
         {
-            await using LockHandle? held = await AcquireAsync(client.Locks, signals.Stop);
+            await using LockHandle? held = await AcquireAsync(context.Client.Locks, signals.Stop);
             if (held is null)
             {
                 return 0;
             }
 
-            bool isUsed = countsFailures;
+            long acquiredAt = TimeProvider.System.GetTimestamp();
+            bool isPeriodUsed = countsFailures;
             try
             {
-                int exitCode = await HeldJob.RunAsync(parsed, name, held, signals);
-                isUsed |= exitCode == 0;
+                int exitCode = await LeasedJob.RunAsync(context, _name, held, signals);
+                isPeriodUsed |= exitCode == 0;
                 return exitCode;
             }
             finally
             {
-                if (!isUsed)
+                TimeSpan remainingHold = _options.MinHold - TimeProvider.System.GetElapsedTime(acquiredAt);
+                if (!isPeriodUsed)
                 {
                     await held.ReopenAsync();
+                }
+                else if (remainingHold < PollsToNotice * _pollInterval)
+                {
+                    await DismissWaitersAsync(context.Client.Locks, held, remainingHold, signals.Stop);
                 }
             }
         }
@@ -64,32 +96,98 @@ internal sealed class OncePerPeriod(string name, TimeSpan period, LockOptions op
         }
     }
 
-    /// <returns>Null if another one has run the command, or still does when the time to wait is over. That was said then.</returns>
-    private async Task<LockHandle?> AcquireAsync(Locks locks, CancellationToken cancellation)
+    /// <returns>
+    /// Null if another client has run the command, or is still running it when the wait ends. This has then been reported.
+    /// </returns>
+    private async Task<LockHandle?> AcquireAsync(Locks locks, CancellationToken cancellationToken)
     {
         long start = TimeProvider.System.GetTimestamp();
-        TimeSpan longest = Shorter(period / EarlyPart, s_longestPause);
-        for (TimeSpan pause = TimeSpan.Zero; ; pause = longest)
+        bool isWaitingForRun = false;
+        while (true)
         {
-            if (await locks.TryAcquireAsync(name, options with { Wait = pause, MinHold = period - _early }, cancellation) is { } held)
+            TimeSpan wait = isWaitingForRun ? _pollInterval : TimeSpan.Zero;
+            LockReply state;
+            try
             {
-                return held;
+                if (await locks.TryAcquireAsync(_name, _options with { Wait = wait }, cancellationToken) is { } held)
+                {
+                    return held;
+                }
+
+                state = await locks.GetAsync(_name, cancellationToken);
+            }
+            catch (LockServiceException e) when (e.IsTransient && !HasWaitEnded())
+            {
+                // Each poll has only the client's retry timeout, but the wait as a whole must outlast an outage.
+                ErrorOutput.Write($"{e.Problem.Detail} Retrying until the wait ends.");
+                await Task.Delay(
+                    Durations.Max(_pollInterval, TimeSpan.FromMilliseconds(e.Problem.RetryAfterMs ?? 0)),
+                    TimeProvider.System,
+                    cancellationToken
+                );
+                continue;
             }
 
-            LockReply state = await locks.GetAsync(name, cancellation);
-            if (state.LastOwner is { } owner && !state.Held)
+            string? finishedRunner = FinishedRunner(state);
+            if (finishedRunner is not null && !isWaitingForRun)
             {
-                ErrorOutput.Write($"{name} was run by {owner}.");
+                // That run and its period ended before this client arrived. Poll without queuing, so that the runner can release.
+                await Task.Delay(_pollInterval, TimeProvider.System, cancellationToken);
+                continue;
+            }
+
+            if ((state.Held ? finishedRunner : state.LastOwner) is { } runner)
+            {
+                ErrorOutput.Write($"{_name} was run by {runner}.");
                 return null;
             }
 
-            if (state.Held && options.Wait != Timeout.InfiniteTimeSpan && TimeProvider.System.GetElapsedTime(start) >= options.Wait)
+            if (state.Held && HasWaitEnded())
             {
-                ErrorOutput.Write($"{name} is being run by {Holders.Name(state.Holders.Select(one => one.Owner))}.");
+                ErrorOutput.Write($"{_name} is being run by {Holders.Name(state.Holders.Select(holder => holder.Owner))}.");
                 return null;
             }
+
+            isWaitingForRun = true;
+        }
+
+        bool HasWaitEnded() => _options.Wait != Timeout.InfiniteTimeSpan && TimeProvider.System.GetElapsedTime(start) >= _options.Wait;
+    }
+
+    /// <summary>Step 4.</summary>
+    private async Task DismissWaitersAsync(Locks locks, LockHandle held, TimeSpan remainingHold, CancellationToken stop)
+    {
+        using var timeout = new CancellationTokenSource(s_maxDismissal, TimeProvider.System);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost, timeout.Token);
+        try
+        {
+            // Until the minimum hold ends, the lease stays exclusive, so that clients that arrive within the period become waiters too.
+            if (remainingHold > TimeSpan.Zero)
+            {
+                await Task.Delay(remainingHold, TimeProvider.System, limit.Token);
+            }
+
+            await held.TryConvertAsync(LockMode.Shared, cancellationToken: limit.Token);
+
+            // A waiter is out of the queue while it reads the state, so one empty queue does not prove that all waiters have left.
+            int emptyReads = 0;
+            while (true)
+            {
+                emptyReads = (await locks.GetAsync(_name, limit.Token)).QueueLength == 0 ? emptyReads + 1 : 0;
+                if (emptyReads == 2)
+                {
+                    return;
+                }
+
+                await Task.Delay(_pollInterval, TimeProvider.System, limit.Token);
+            }
+        }
+        catch (Exception e) when (e is LockServiceException or OperationCanceledException)
+        {
+            // The command's result stands. A waiter that is still queued may run it again, as after a crash.
         }
     }
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private static string? FinishedRunner(LockReply state) =>
+        state.Holders.FirstOrDefault(holder => holder.Mode == LockMode.Shared && holder.Metadata.ContainsKey(MetadataKey))?.Owner;
 }

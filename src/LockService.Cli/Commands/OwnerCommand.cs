@@ -1,95 +1,108 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Barriers;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Groups;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Semaphores;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl owner billing-7</c></summary>
+/// <summary><c>lockctl owner</c></summary>
 internal static class OwnerCommand
 {
-    internal static Command New()
+    internal static Command Create()
     {
-        var owner = new Argument<string>("owner") { Description = "The name that somebody gave, or a part of it." };
-        var command = new Command("owner", "Find all that somebody holds, leads or waits for.") { owner };
-        command.SetAction(
-            async (parsed, cancellation) =>
+        var owner = new Argument<string>("owner") { Description = "An owner, candidate, member or participant name, or a part of one." };
+        var get = new CliCommand("get", "List what an owner holds, leads or waits for.", "lockctl owner get billing-7") { owner };
+        get.Reads(async context =>
+        {
+            string text = context.Get(owner);
+            Row[] rows = await ReadAsync(context.Client, default)
+                .Where(role => role.Owner.Contains(text, StringComparison.OrdinalIgnoreCase))
+                .Select(RowOf)
+                .ToArrayAsync();
+            if (rows.Length == 0)
             {
-                await using LockServiceClient client = Shared.NewViewer(parsed);
-                string text = parsed.GetValue(owner)!;
-                IAsyncEnumerable<Row> found = ReadAsync(client, cancellation)
-                    .Where(one => one.Who.Contains(text, StringComparison.OrdinalIgnoreCase))
-                    .Select(RowOf);
-                return await Row.PrintAsync(found, ["kind", "name", "who", "does"], parsed.GetValue(Shared.Json)) > 0
-                    ? 0
-                    : ExitCodes.NotFree;
+                throw CommandContext.NotFound($"No owner matches '{text}'.");
             }
-        );
-        return command;
+
+            await context.PrintTableAsync(rows, ["kind", "name", "owner", "role"]);
+        });
+        return new Command("owner", "Find everything that one client holds or waits for.") { get };
     }
 
-    private static async IAsyncEnumerable<Part> ReadAsync(LockServiceClient client, [EnumeratorCancellation] CancellationToken cancellation)
+    private static async IAsyncEnumerable<OwnerRole> ReadAsync(
+        LockServiceClient client,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        await foreach (HeldLockReply one in client.Locks.ListAsync(cancellation: cancellation))
+        await foreach (ListedLockReply one in client.Locks.ListAsync(cancellationToken: cancellationToken))
         {
             foreach (HolderReply holder in one.Holders)
             {
-                yield return new("locks", one.Name, holder.Owner, "holds");
+                yield return new("locks", one.Name, holder.Owner, "holder");
             }
         }
 
-        // There is one for each of those who must go first.
-        foreach (WaitReply wait in (await client.Locks.GetWaitsAsync(cancellation)).Items.DistinctBy(wait => (wait.Lock, wait.Waiter)))
+        // A waiter is listed once for each client that blocks it.
+        foreach (WaitReply wait in (await client.Locks.GetWaitsAsync(cancellationToken)).Items.DistinctBy(wait => (wait.Lock, wait.Waiter)))
         {
-            yield return new("locks", wait.Lock, wait.Waiter, "waits");
+            yield return new("locks", wait.Lock, wait.Waiter, "waiter");
         }
 
-        await foreach (SemaphoreReply one in client.Semaphores.ListAsync(cancellation: cancellation))
+        await foreach (SemaphoreReply one in client.Semaphores.ListAsync(cancellationToken: cancellationToken))
         {
             foreach (string holder in one.Holders.Select(holder => holder.Owner))
             {
-                yield return new("semaphores", one.Name, holder, "holds");
+                yield return new("semaphores", one.Name, holder, "holder");
             }
         }
 
-        await foreach (ElectionReply one in client.Elections.ListAsync(cancellation: cancellation))
+        await foreach (ElectionReply one in client.Elections.ListAsync(cancellationToken: cancellationToken))
         {
             if (one.Leader is { } leader)
             {
-                yield return new("elections", one.Name, leader.Candidate, "leads");
+                yield return new("elections", one.Name, leader.Candidate, "leader");
             }
 
             foreach (string candidate in one.Candidates)
             {
-                yield return new("elections", one.Name, candidate, "waits");
+                yield return new("elections", one.Name, candidate, "waiter");
             }
         }
 
-        await foreach (GroupReply one in client.Groups.ListAsync(cancellation: cancellation))
+        await foreach (GroupReply one in client.Groups.ListAsync(cancellationToken: cancellationToken))
         {
             foreach (string member in one.Members.Select(member => member.Member))
             {
-                yield return new("groups", one.Name, member, "is there");
+                yield return new("groups", one.Name, member, "member");
             }
         }
 
-        await foreach (WaitingBarrierReply one in client.Barriers.ListAsync(cancellation: cancellation))
+        await foreach (WaitingBarrierReply one in client.Barriers.ListAsync(cancellationToken: cancellationToken))
         {
             foreach (string participant in one.Arrived)
             {
-                yield return new("barriers", one.Name, participant, "waits");
+                yield return new("barriers", one.Name, participant, "waiter");
             }
         }
     }
 
-    private static Row RowOf(Part one) =>
-        new(
-            $$"""{"kind":"{{one.Kind}}","name":"{{one.Name}}","who":"{{JsonEncodedText.Encode(one.Who)}}","does":"{{one.Does}}"}""",
-            [one.Kind, one.Name, one.Who, one.Does]
-        );
+    private static Row RowOf(OwnerRole role)
+    {
+        var json = new JsonObject
+        {
+            ["kind"] = role.Kind,
+            ["name"] = role.Name,
+            ["owner"] = role.Owner,
+            ["role"] = role.Role,
+        };
+        return new Row(json.ToJsonString(), [role.Kind, role.Name, role.Owner, role.Role]);
+    }
 
-    /// <summary>What somebody has to do with one resource.</summary>
-    private readonly record struct Part(string Kind, string Name, string Who, string Does);
+    private readonly record struct OwnerRole(string Kind, string Name, string Owner, string Role);
 }

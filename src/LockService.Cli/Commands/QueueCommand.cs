@@ -1,142 +1,232 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
+using System.Text.Json;
+using LockService.Cli.Jobs;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Client.Calls;
+using LockService.Client.Leasing;
+using LockService.Contracts.Queues;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl queue pause mail</c></summary>
+/// <summary><c>lockctl queue</c>: the verbs for producers and consumers. <see cref="QueueAdminCommands"/> has those for operators.</summary>
 internal static class QueueCommand
 {
-    private static readonly string[] s_columns = ["message", "state", "deliveries", "last reason", "body"];
+    private static readonly Argument<string> s_queue = CommonOptions.Name("queue");
+    private static readonly Argument<string> s_leaseId = new("lease-id") { Description = "The lease id that 'queue dequeue' printed." };
 
-    private static readonly Argument<string> s_queue = Shared.Name("queue");
-    private static readonly Argument<string> s_message = new("message") { Description = "The message's id, as messages shows it." };
-    private static readonly Option<string?> s_reason = new("--reason") { Description = "Why, for the service's log." };
+    private static readonly Option<Duration> s_retryDelay = Duration.CreateOption(
+        "--retry-delay",
+        "The delay before a failed message is delivered again. Default: the queue's backoff."
+    );
 
-    internal static Command New()
+    internal static Command Create()
     {
-        var state = new Option<string>("--state") { Description = "In which state.", DefaultValueFactory = _ => "ready" };
-        state.AcceptOnlyFromAmong("ready", "delayed", "leased", "dead");
-        var purged = new Option<PurgedState>("--state") { Description = "In which state: ready, delayed, dead or all.", Required = true };
-        Option<Duration> delay = Duration.NewOption("--in", "When, such as 5m.", "0");
-        var force = new Option<bool>("--force") { Description = "Also while a consumer has it." };
-
-        async Task DeliverAsync(LockServiceClient client, ParseResult parsed, CancellationToken stop)
+        var command = new Command("queue", "Enqueue, dequeue, consume and manage messages.")
         {
-            var change = new ChangeMessageRequest { DelayMs = (long)parsed.GetValue(delay).Time.TotalMilliseconds };
-            if (
-                await client.Queues.Messages.ChangeAsync(
-                    parsed.GetValue(s_queue)!,
-                    parsed.GetValue(s_message)!,
-                    change,
-                    parsed.GetValue(s_reason),
-                    stop
-                ) is
-                { } message
-            )
-            {
-                Shared.Tell(parsed, message);
-            }
-        }
-
-        return new Command("queue", "Pause a queue, and mend what is in it.")
-        {
-            NewCommand("pause", "Hand out no more messages.", [], async (client, parsed, stop) =>
-                TellReady(
-                    parsed,
-                    await client.Queues.PauseAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop),
-                    "ready until it is resumed"
-                )
-            ),
-            NewCommand("resume", "Hand out messages again.", [], async (client, parsed, stop) =>
-                TellReady(parsed, await client.Queues.ResumeAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop), "ready")
-            ),
-            NewCommand("messages", "Look at messages, without taking them.", [state], async (client, parsed, stop) =>
-                await Row.PrintAsync(
-                    client.Queues.Messages.ListAsync(parsed.GetValue(s_queue)!, parsed.GetValue(state)!, stop).Select(RowOf),
-                    s_columns,
-                    parsed.GetValue(Shared.Json)
-                )
-            ),
-            NewCommand("deliver", "Deliver a message now or later, also a dead letter.", [s_message, delay], DeliverAsync),
-            NewCommand("remove", "Remove a message.", [s_message, force], (client, parsed, stop) =>
-                client.Queues.Messages.RemoveAsync(
-                    parsed.GetValue(s_queue)!,
-                    parsed.GetValue(s_message)!,
-                    parsed.GetValue(force),
-                    parsed.GetValue(s_reason),
-                    stop
-                )
-            ),
-            NewCommand("redrive", "Put all dead letters back.", [], async (client, parsed, stop) =>
-            {
-                long redriven = await client.Queues.Messages.RedriveAsync(
-                    parsed.GetValue(s_queue)!,
-                    reason: parsed.GetValue(s_reason),
-                    cancellation: stop
-                );
-                Shared.Tell(parsed, new RedriveReply(redriven), Count(redriven, "put back"));
-            }),
-            NewCommand("purge", "Remove all messages in a state.", [purged], async (client, parsed, stop) =>
-            {
-                long gone = await client.Queues.Messages.PurgeAsync(
-                    parsed.GetValue(s_queue)!,
-                    parsed.GetValue(purged),
-                    parsed.GetValue(s_reason),
-                    stop
-                );
-                Shared.Tell(parsed, new PurgeReply(gone), Count(gone, "removed"));
-            }),
+            Enqueue(),
+            Dequeue(),
+            Ack(),
+            Nack(),
+            Consume(),
+            ReadCommands.Get(ResourceKind.Queues, "mail"),
+            ReadCommands.List(ResourceKind.Queues, "List queues."),
         };
-    }
-
-    private static Command NewCommand(
-        string name,
-        string description,
-        Symbol[] symbols,
-        Func<LockServiceClient, ParseResult, CancellationToken, Task> run
-    )
-    {
-        var command = new Command(name, description) { s_queue };
-        foreach (Symbol symbol in symbols)
-        {
-            if (symbol is Argument argument)
-            {
-                command.Add(argument);
-            }
-            else
-            {
-                command.Add((Option)symbol);
-            }
-        }
-
-        command.Add(s_reason);
-        command.SetAction(
-            async (parsed, stop) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                await run(client, parsed, stop);
-                return 0;
-            }
-        );
+        Array.ForEach(QueueAdminCommands.Create(), command.Add);
         return command;
     }
 
-    private static void TellReady(ParseResult parsed, QueueReply queue, string what) =>
-        Shared.Tell(parsed, queue, Count(queue.Ready, what));
+    private static CliCommand Enqueue()
+    {
+        var body = new Argument<string>("body")
+        {
+            Description = "The message as JSON. Read from standard input if omitted or -.",
+            DefaultValueFactory = _ => "-",
+        };
+        var asText = new Option<bool>("--text") { Description = "Send the body as a JSON string instead of parsing it." };
+        Option<Duration> delay = Duration.CreateOption("--delay", "The delay before the first delivery.", "0");
+        Option<int> priority = CommonOptions.CreatePriority("Messages with a higher priority are delivered first, from 0 to 9.");
+        var key = new Option<string?>("--deduplication-key") { Description = "Drop the message if this key was used recently." };
+        var group = new Option<string?>("--group-id") { Description = "Deliver the messages of this group one at a time, in order." };
+        var command = new CliCommand(
+            "enqueue",
+            "Enqueue a message and print its id.",
+            "lockctl queue enqueue mail '{\"to\":\"ada\"}'",
+            "lockctl queue enqueue files --text report.pdf --delay 5m",
+            "lockctl queue enqueue mail < message.json"
+        )
+        {
+            s_queue,
+            body,
+            asText,
+            delay,
+            priority,
+            key,
+            group,
+        };
+        return command.Writes(async context =>
+        {
+            string text = context.Get(body) == "-" ? await Console.In.ReadToEndAsync() : context.Get(body);
+            var request = new EnqueueRequest
+            {
+                Body = CommonOptions.ParseJson(context.Get(asText) ? $"\"{JsonEncodedText.Encode(text)}\"" : text, "The body"),
+                DelayMs = context.Get(delay).Milliseconds,
+                Priority = context.Get(priority),
+                DeduplicationKey = context.Get(key),
+                GroupId = context.Get(group),
+            };
+            EnqueueReply reply = await PostAsync<EnqueueRequest, EnqueueReply>(context, "enqueue", request);
+            context.Print(reply, reply.MessageId);
+        });
+    }
 
-    private static string Count(long messages, string what) => string.Create(CultureInfo.InvariantCulture, $"{messages} {what}");
+    private static CliCommand Dequeue()
+    {
+        Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait for a message, such as 10s or forever.", "0");
+        var ack = new Option<bool>("--ack") { Description = "Print only the body, and acknowledge the message immediately." };
+        var command = new CliCommand(
+            "dequeue",
+            "Lease the next message and print it. The output is the lease id, a tab and the body. The message is delivered again after "
+                + "--ttl unless you acknowledge it. Exits with 75 if there is no message.",
+            "read -r lease body < <(lockctl queue dequeue mail --wait 30s)",
+            "lockctl queue dequeue mail --ack"
+        )
+        {
+            s_queue,
+            wait,
+            CommonOptions.Ttl,
+            ack,
+        };
+        return command.Writes(async context =>
+        {
+            Call CreateCall(TimeSpan part)
+            {
+                var request = new DequeueRequest
+                {
+                    WaitMs = (long)part.TotalMilliseconds,
+                    LeaseMs = context.Get(CommonOptions.Ttl).Milliseconds,
+                    Owner = context.Owner,
+                };
+                return Call.Post(PathOf(context, "dequeue"), request, part);
+            }
 
-    private static Row RowOf(QueueMessageReply one) =>
-        Row.Of(
-            one,
-            one.MessageId,
-            one.State,
-            one.DeliveryCount.ToString(CultureInfo.InvariantCulture),
-            one.Deliveries.LastOrDefault(delivery => delivery.Reason is not null)?.Reason ?? "",
-            Encoding.UTF8.GetString(one.Body.Utf8.Span)
+            static bool IsEmpty(CallResult result) => result.Read<DequeueReply>().Messages.Count == 0;
+            CallResult result = await context.Client.Calls.WaitAsync(context.Get(wait).Time, CreateCall, IsEmpty, default);
+            if (result.Read<DequeueReply>().Messages is not [var message])
+            {
+                ErrorOutput.Write($"no message is ready in {context.Get(s_queue)}.");
+                return ExitCodes.TryAgain;
+            }
+
+            string body = Row.SingleLine(message.Body.ToString());
+            context.Print(message, context.Get(ack) ? body : $"{message.LeaseId}\t{body}");
+            if (context.Get(ack))
+            {
+                await PostAsync<AckRequest, AckReply>(context, "ack", new AckRequest { LeaseIds = [message.LeaseId] });
+            }
+
+            return 0;
+        });
+    }
+
+    private static CliCommand Ack() =>
+        new CliCommand(
+            "ack",
+            "Acknowledge a dequeued message. Exits with 124 if its lease has expired.",
+            "lockctl queue ack mail \"$lease\""
+        )
+        {
+            s_queue,
+            s_leaseId,
+        }.Writes(async context =>
+            context.Print(await PostAsync<AckRequest, AckReply>(context, "ack", new AckRequest { LeaseIds = [context.Get(s_leaseId)] }))
         );
+
+    private static CliCommand Nack()
+    {
+        var reason = new Option<string?>("--reason") { Description = "Why processing failed. Stored with the message." };
+        return new CliCommand("nack", "Return a dequeued message to the queue.", "lockctl queue nack mail \"$lease\" --retry-delay 1m")
+        {
+            s_queue,
+            s_leaseId,
+            s_retryDelay,
+            reason,
+        }.Writes(async context =>
+        {
+            var request = new NackRequest
+            {
+                LeaseIds = [context.Get(s_leaseId)],
+                DelayMs = (long?)context.Get(s_retryDelay).IfGiven?.TotalMilliseconds,
+                Reason = context.Get(reason),
+            };
+            context.Print(await PostAsync<NackRequest, NackReply>(context, "nack", request));
+        });
+    }
+
+    private static CliCommand Consume()
+    {
+        var concurrency = new Option<int>("--concurrency")
+        {
+            Description = "The number of commands that run at the same time, from 1 to 100.",
+            HelpName = "number",
+            DefaultValueFactory = _ => 1,
+        };
+        var command = new CliCommand(
+            "consume",
+            "Run a command for each message. The command reads the body from standard input. Exit code 0 acknowledges the message, and "
+                + "any other returns it to the queue. On SIGINT or SIGTERM, lockctl stops dequeuing and waits for the running commands.",
+            "lockctl queue consume mail --concurrency 4 -- ./send.sh"
+        )
+        {
+            s_queue,
+            concurrency,
+            CommonOptions.Ttl,
+            s_retryDelay,
+            CommonOptions.Job,
+        };
+        return command.Writes(async context =>
+        {
+            var options = new ConsumerOptions
+            {
+                Concurrency = context.Get(concurrency),
+                Lease = context.Get(CommonOptions.Ttl).Time,
+                RetryDelay = context.Get(s_retryDelay).IfGiven,
+            };
+            using var signals = new Signals();
+            await context.Client.Queues.ConsumeWithLeasesAsync(
+                context.Get(s_queue),
+                (message, lease) => RunJobAsync(context, message, lease),
+                options,
+                signals.Stop
+            );
+            return signals.ExitCode;
+        });
+    }
+
+    private static async Task RunJobAsync(CommandContext context, MessageReply message, Lease lease)
+    {
+        var job = new Job(context.Get(CommonOptions.Job), lease, context.Get(CommonOptions.Ttl).Time)
+        {
+            Input = message.Body.Utf8,
+            Environment = new Dictionary<string, string>
+            {
+                ["LOCKSERVICE_NAME"] = context.Get(s_queue),
+                ["LOCKSERVICE_MESSAGE_ID"] = message.MessageId,
+                ["LOCKSERVICE_DELIVERY"] = message.DeliveryCount.ToString(CultureInfo.InvariantCulture),
+                ["LOCKSERVICE_SCHEDULED_AT"] = message.ScheduledAt?.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+                    ?? "",
+            },
+        };
+        int exitCode = await job.RunAsync(signals: null);
+        if (exitCode != 0)
+        {
+            throw new InvalidOperationException($"The command exited with code {exitCode}.");
+        }
+    }
+
+    private static Task<TReply> PostAsync<TRequest, TReply>(CommandContext context, string action, TRequest request) =>
+        context.Client.Calls.SendAsync<TReply>(Call.Post(PathOf(context, action), request), default);
+
+    private static string PathOf(CommandContext context, string action) => $"{ResourcePath.Of("queues", context.Get(s_queue))}/{action}";
 }

@@ -1,74 +1,80 @@
 using System.CommandLine;
 using LockService.Cli.Output;
-using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.RateLimits;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl rate-limit take sms --limit 10 --window 1m</c></summary>
+/// <summary><c>lockctl rate-limit</c></summary>
 internal static class RateLimitCommand
 {
-    internal static Command New()
-    {
-        var name = Shared.Name("rate limit");
-        var limit = new Option<long>("--limit") { Description = "How much may be taken in each window.", Required = true };
-        Option<Duration> window = Duration.NewOption("--window", "The window.", "1m");
-        var period = new Option<string?>("--period") { Description = "day or month, instead of a window." };
-        var zone = new Option<string?>("--time-zone") { Description = "The time zone of the period, such as Europe/Berlin. Default: UTC." };
-        var cost = new Option<long>("--cost") { Description = "How much to take.", DefaultValueFactory = _ => 1 };
-        Option<Duration> wait = Duration.NewOption("--wait", "How long to wait for it, 10m at most.", "0");
-        var take = new Command("take", "Take from a rate limit. The exit code is 75 if it is used up.")
+    private static readonly Argument<string> s_name = CommonOptions.Name("rate-limit");
+
+    private static readonly Option<long> s_cost = new("--cost") { Description = "The number of tokens.", DefaultValueFactory = _ => 1 };
+
+    internal static Command Create() =>
+        new("rate-limit", "Take tokens from rate limits that all machines share.")
         {
-            name,
+            Take(),
+            GiveBack(),
+            Reset(),
+            ReadCommands.Get(ResourceKind.RateLimits, "sms"),
+            ReadCommands.List(ResourceKind.RateLimits, "List rate limits that were used recently."),
+        };
+
+    private static CliCommand Take()
+    {
+        var limit = new Option<long>("--limit") { Description = "The number of tokens per window.", Required = true };
+        Option<Duration> window = Duration.CreateOption("--window", "The length of the window.", "1m");
+        var period = new Option<string?>("--period") { Description = "A calendar period instead of a window: day or month." };
+        var zone = new Option<string?>("--time-zone") { Description = "The period's time zone, such as Europe/Berlin. Default: UTC." };
+        Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait for tokens, at most 10m.", "0");
+        var command = new CliCommand(
+            "take",
+            "Take tokens. Exits with 75 if there are not enough.",
+            "lockctl rate-limit take sms --limit 10 --window 1m && ./send.sh"
+        )
+        {
+            s_name,
             limit,
             window,
             period,
             zone,
-            cost,
+            s_cost,
             wait,
         };
-        take.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                var request = new TakeRateLimitRequest
-                {
-                    Limit = parsed.GetValue(limit),
-                    WindowMs = parsed.GetValue(period) is null ? (long)parsed.GetValue(window).Time.TotalMilliseconds : null,
-                    Period = parsed.GetValue(period),
-                    TimeZone = parsed.GetValue(zone),
-                    Cost = parsed.GetValue(cost),
-                    WaitMs = (long)parsed.GetValue(wait).Time.TotalMilliseconds,
-                };
-                TakeRateLimitReply taken = await client.RateLimits.TakeAsync(parsed.GetValue(name)!, request, cancellation);
-                Shared.Tell(parsed, taken);
-                if (!taken.Allowed)
-                {
-                    ErrorOutput.Write(
-                        FormattableString.Invariant(
-                            $"{taken.Name} has {taken.Remaining} left. Come again in {Math.Ceiling(taken.RetryAfterMs / 1000.0)} s."
-                        )
-                    );
-                }
-
-                return taken.Allowed ? 0 : ExitCodes.NotFree;
-            }
-        );
-
-        var back = new Argument<long>("cost") { Description = "How much of it was not used.", DefaultValueFactory = _ => 1 };
-        var giveBack = new Command("give-back", "Give back what was taken and not used.") { name, back };
-        giveBack.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                await client.RateLimits.GiveBackAsync(parsed.GetValue(name)!, parsed.GetValue(back), cancellation);
-                return 0;
-            }
-        );
-        return new Command("rate-limit", "How often something may happen, for all machines together; `lockctl ls rate-limits` lists them.")
+        return command.Writes(async context =>
         {
-            take,
-            giveBack,
-        };
+            var request = new TakeRateLimitRequest
+            {
+                Limit = context.Get(limit),
+                WindowMs = context.Get(period) is null ? context.Get(window).Milliseconds : null,
+                Period = context.Get(period),
+                TimeZone = context.Get(zone),
+                Cost = context.Get(s_cost),
+                WaitMs = context.Get(wait).Milliseconds,
+            };
+            TakeRateLimitReply taken = await context.Client.RateLimits.TakeAsync(context.Get(s_name), request);
+            context.Print(taken);
+            if (!taken.Allowed)
+            {
+                ErrorOutput.Write(
+                    $"{taken.Name} has {taken.Remaining} tokens left. Retry in {Math.Ceiling(taken.RetryAfterMs / 1000.0)} s."
+                );
+            }
+
+            return taken.Allowed ? 0 : ExitCodes.TryAgain;
+        });
     }
+
+    private static CliCommand GiveBack() =>
+        new CliCommand("give-back", "Refund tokens that were taken but not used.", "lockctl rate-limit give-back sms")
+        {
+            s_name,
+            s_cost,
+        }.Writes(context => context.Client.RateLimits.GiveBackAsync(context.Get(s_name), context.Get(s_cost)));
+
+    private static CliCommand Reset() =>
+        new CliCommand("reset", "Refill a rate limit.", "lockctl rate-limit reset sms") { s_name, CommonOptions.Reason }.Writes(context =>
+            context.Client.RateLimits.ResetAsync(context.Get(s_name), context.Get(CommonOptions.Reason))
+        );
 }

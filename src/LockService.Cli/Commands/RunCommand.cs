@@ -1,69 +1,78 @@
 using System.CommandLine;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Locks;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl run report -- ./job.sh</c></summary>
+/// <summary><c>lockctl run</c></summary>
 internal static class RunCommand
 {
-    internal static Command New()
-    {
-        var name = Shared.Name("lock");
-        var shared = new Option<bool>("--shared") { Description = "Share the lock with others that do." };
-        Option<Duration> period = Duration.NewOption("--once-per", "Run it once in this time, however many machines try: 1s to 31d.", "0");
-        var countFailures = new Option<bool>("--count-failures")
-        {
-            Description = "With --once-per: nobody runs it again in this time, also if it has failed.",
-        };
-        var command = new Command("run", "Run a command while a lock is held, and never when somebody else may hold it.")
-        {
-            name,
-            shared,
-            period,
-            countFailures,
-            Shared.Ttl,
-            Shared.Wait,
-            Shared.Priority,
-            Shared.Job,
-        };
-        command.Validators.Add(result =>
-        {
-            if (result.GetResult(period) is { Implicit: false } && result.GetValue(period).Time is var time)
-            {
-                if (time < OncePerPeriod.Shortest || time > OncePerPeriod.Longest)
-                {
-                    result.AddError("--once-per must be a time from 1s to 31d.");
-                }
+    private static readonly Argument<string> s_name = CommonOptions.Name("lock");
 
-                if (result.GetValue(shared))
-                {
-                    result.AddError("--once-per and --shared exclude each other.");
-                }
-            }
-        });
-        command.SetAction(
-            (parsed, _) =>
-            {
-                var options = new LockOptions
-                {
-                    Ttl = parsed.GetValue(Shared.Ttl).Time,
-                    Wait = parsed.GetValue(Shared.Wait).Time,
-                    Priority = parsed.GetValue(Shared.Priority),
-                    Mode = parsed.GetValue(shared) ? LockMode.Shared : LockMode.Exclusive,
-                };
-                string wanted = parsed.GetValue(name)!;
-                return parsed.GetValue(period).Time is var time && time > TimeSpan.Zero
-                    ? new OncePerPeriod(wanted, time, options).RunAsync(parsed, parsed.GetValue(countFailures))
-                    : HeldJob.RunAsync(
-                        parsed,
-                        wanted,
-                        (client, cancellation) => client.Locks.TryAcquireAsync(wanted, options, cancellation),
-                        async (client, cancellation) =>
-                            (await client.Locks.GetAsync(wanted, cancellation)).Holders.Select(holder => holder.Owner)
-                    );
-            }
-        );
-        return command;
+    private static readonly Option<Duration> s_period = Duration.CreateOption(
+        "--once-per",
+        "Run the command only once per period, however many machines try. From 1s to 31d."
+    );
+
+    private static readonly Option<bool> s_countFailures = new("--count-failures")
+    {
+        Description = "With --once-per: a failed run also uses up the period.",
+    };
+
+    internal static Command Create()
+    {
+        var command = new CliCommand(
+            "run",
+            "Run a command while holding a lock. The lease is renewed while the command runs, and released when it ends. If the lease "
+                + "is lost, the command is stopped and lockctl exits with 124. The command receives $LOCKSERVICE_FENCING_TOKEN.",
+            "lockctl run report -- ./report.sh",
+            "lockctl run deploy --wait 0 -- ./deploy.sh",
+            "lockctl run digest --once-per 1d -- ./digest.sh"
+        )
+        {
+            s_name,
+            CommonOptions.Ttl,
+            CommonOptions.Wait,
+            LockCommand.Shared,
+            CommonOptions.Priority,
+            s_period,
+            s_countFailures,
+            CommonOptions.Job,
+        };
+        return command.Writes(RunAsync);
+    }
+
+    private static Task<int> RunAsync(CommandContext context)
+    {
+        string name = context.Get(s_name);
+        Locks locks = context.Client.Locks;
+        var options = new LockOptions
+        {
+            Ttl = context.Get(CommonOptions.Ttl).Time,
+            Wait = context.Get(CommonOptions.Wait).Time,
+            Priority = context.Get(CommonOptions.Priority),
+            Mode = context.Get(LockCommand.Shared) ? LockMode.Shared : LockMode.Exclusive,
+        };
+        if (context.Get(s_period).IfGiven is not { } period)
+        {
+            return LeasedJob.RunAsync(
+                context,
+                name,
+                stop => locks.TryAcquireAsync(name, options, stop),
+                async stop => (await locks.GetAsync(name, stop)).Holders.Select(holder => holder.Owner)
+            );
+        }
+
+        if (period < OncePerPeriod.Shortest || period > OncePerPeriod.Longest)
+        {
+            throw new ArgumentException($"--once-per must be a duration from 1s to 31d, but is '{context.Get(s_period)}'.");
+        }
+
+        if (options.Mode == LockMode.Shared)
+        {
+            throw new ArgumentException("--once-per cannot be combined with --shared.");
+        }
+
+        return new OncePerPeriod(name, period, options).RunAsync(context, context.Get(s_countFailures));
     }
 }

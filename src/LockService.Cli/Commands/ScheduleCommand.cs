@@ -1,73 +1,92 @@
 using System.CommandLine;
-using System.Text;
 using LockService.Cli.Output;
-using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Queues;
+using LockService.Contracts.Schedules;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl schedule set nightly reports '{"report":"sales"}' --cron '30 2 * * *'</c></summary>
+/// <summary><c>lockctl schedule</c></summary>
 internal static class ScheduleCommand
 {
-    internal static Command New()
-    {
-        var name = Shared.Name("schedule");
-        var queue = Shared.Name("queue");
-        var body = new Argument<string>("body") { Description = "The message, as JSON." };
-        var cron = new Option<string?>("--cron") { Description = "When, as a cron expression, such as '30 2 * * *'." };
-        var zone = new Option<string?>("--time-zone") { Description = "Its time zone, such as Europe/Berlin. Default: UTC." };
-        Option<Duration> every = Duration.NewOption(
-            "--every",
-            "The time from one message to the next, instead of a cron expression.",
-            "forever"
-        );
-        var skip = new Option<bool>("--skip-missed")
+    private static readonly Argument<string> s_name = CommonOptions.Name("schedule");
+
+    internal static Command Create() =>
+        new("schedule", "Enqueue messages on a cron schedule or at an interval.")
         {
-            Description = "Leave out what was missed while the service was away. Default: one message makes up for it.",
+            Set(),
+            Pause(),
+            Resume(),
+            Delete(),
+            ReadCommands.Get(ResourceKind.Schedules, "nightly"),
+            ReadCommands.List(ResourceKind.Schedules, "List schedules."),
         };
 
-        var set = new Command("set", "Put a message into a queue again and again.") { name, queue, body, cron, zone, every, skip };
-        set.SetAction(
-            async (parsed, cancellation) =>
+    private static CliCommand Set()
+    {
+        Argument<string> queue = CommonOptions.Name("queue");
+        var body = new Argument<string>("body") { Description = "The message as JSON." };
+        var cron = new Option<string?>("--cron") { Description = "A cron expression, such as '30 2 * * *'.", HelpName = "expression" };
+        var zone = new Option<string?>("--time-zone") { Description = "The time zone of --cron, such as Europe/Berlin. Default: UTC." };
+        Option<Duration> every = Duration.CreateOption("--every", "A fixed interval instead of a cron expression.");
+        var skip = new Option<bool>("--skip-missed")
+        {
+            Description = "Skip runs that were missed during an outage. By default, one message makes up for them.",
+        };
+        var command = new CliCommand(
+            "set",
+            "Create or replace a schedule.",
+            "lockctl schedule set nightly reports '{\"id\":1}' --cron '30 2 * * *'",
+            "lockctl schedule set poll checks null --every 5m"
+        )
+        {
+            s_name,
+            queue,
+            body,
+            cron,
+            zone,
+            every,
+            skip,
+        };
+        return command.Writes(async context =>
+        {
+            var request = new SetScheduleRequest
             {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                TimeSpan interval = parsed.GetValue(every).Time;
-                ScheduleReply schedule = await client.Schedules.SetAsync(
-                    parsed.GetValue(name)!,
-                    new SetScheduleRequest
-                    {
-                        Queue = parsed.GetValue(queue)!,
-                        Message = new NewMessage { Body = new JsonText(Encoding.UTF8.GetBytes(parsed.GetValue(body)!)) },
-                        Cron = parsed.GetValue(cron),
-                        TimeZone = parsed.GetValue(zone),
-                        EveryMs = interval == Timeout.InfiniteTimeSpan ? null : (long)interval.TotalMilliseconds,
-                        Missed = parsed.GetValue(skip) ? "skip" : "once",
-                    },
-                    cancellation
-                );
-                await Row.PrintAsync(
-                    new[] { ResourceKind.RowOf(schedule) }.ToAsyncEnumerable(),
-                    ResourceKind.ScheduleColumns,
-                    parsed.GetValue(Shared.Json)
-                );
-                return 0;
-            }
-        );
-
-        var remove = new Command("rm", "Remove a schedule.") { name };
-        remove.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                if (await client.Schedules.RemoveAsync(parsed.GetValue(name)!, cancellation))
-                {
-                    return 0;
-                }
-
-                ErrorOutput.Write("there is no such schedule.");
-                return ExitCodes.NotFree;
-            }
-        );
-        return new Command("schedule", "Recurring messages; `lockctl ls schedules` lists them.") { set, remove };
+                Queue = context.Get(queue),
+                Message = new NewMessage { Body = CommonOptions.ParseJson(context.Get(body), "The body") },
+                Cron = context.Get(cron),
+                TimeZone = context.Get(zone),
+                EveryMs = (long?)context.Get(every).IfGiven?.TotalMilliseconds,
+                Missed = context.Get(skip) ? "skip" : "once",
+            };
+            await PrintAsync(context, await context.Client.Schedules.SetAsync(context.Get(s_name), request));
+        });
     }
+
+    private static CliCommand Pause() =>
+        new CliCommand("pause", "Stop a schedule until it is resumed.", "lockctl schedule pause nightly")
+        {
+            s_name,
+            CommonOptions.Reason,
+        }.Writes(async context =>
+            await PrintAsync(context, await context.Client.Schedules.PauseAsync(context.Get(s_name), context.Get(CommonOptions.Reason)))
+        );
+
+    private static CliCommand Resume() =>
+        new CliCommand("resume", "Resume a schedule at its next run.", "lockctl schedule resume nightly")
+        {
+            s_name,
+            CommonOptions.Reason,
+        }.Writes(async context =>
+            await PrintAsync(context, await context.Client.Schedules.ResumeAsync(context.Get(s_name), context.Get(CommonOptions.Reason)))
+        );
+
+    private static CliCommand Delete() =>
+        new CliCommand("delete", "Delete a schedule.", "lockctl schedule delete nightly") { s_name }.Writes(async context =>
+            await context.Client.Schedules.RemoveAsync(context.Get(s_name))
+                ? 0
+                : throw CommandContext.NotFound($"There is no schedule '{context.Get(s_name)}'.")
+        );
+
+    private static Task PrintAsync(CommandContext context, ScheduleReply schedule) =>
+        context.PrintTableAsync([ResourceKind.RowOf(schedule)], ResourceKind.Schedules.Columns);
 }

@@ -1,67 +1,79 @@
 using System.CommandLine;
+using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Semaphores;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl semaphore run gpus -- ./train.sh</c></summary>
+/// <summary><c>lockctl semaphore</c></summary>
 internal static class SemaphoreCommand
 {
-    internal static Command New()
-    {
-        var name = Shared.Name("semaphore");
-        var permits = new Option<int>("--permits") { Description = "How many permits the command needs.", DefaultValueFactory = _ => 1 };
-        var limit = new Option<int?>("--limit") { Description = "How many there are, if nobody has set it." };
-        var run = new Command("run", "Run a command while permits are held.")
+    private static readonly Argument<string> s_name = CommonOptions.Name("semaphore");
+
+    internal static Command Create() =>
+        new("semaphore", "Limit how many commands run at the same time.")
         {
-            name,
+            Run(),
+            Resize(),
+            ReadCommands.Get(ResourceKind.Semaphores, "licences"),
+            ReadCommands.List(ResourceKind.Semaphores, "List semaphores."),
+            ReadCommands.Watch(ResourceKind.Semaphores, "licences"),
+        };
+
+    private static CliCommand Run()
+    {
+        var permits = new Option<int>("--permits") { Description = "The number of permits to acquire.", DefaultValueFactory = _ => 1 };
+        var limit = new Option<int?>("--limit") { Description = "The total number of permits. Required unless it has been set." };
+        var command = new CliCommand(
+            "run",
+            "Run a command while holding permits.",
+            "lockctl semaphore run licences --limit 5 -- ./render.sh"
+        )
+        {
+            s_name,
             permits,
             limit,
-            Shared.Ttl,
-            Shared.Wait,
-            Shared.Priority,
-            Shared.Job,
+            CommonOptions.Ttl,
+            CommonOptions.Wait,
+            CommonOptions.Priority,
+            CommonOptions.Job,
         };
-        run.SetAction(
-            (parsed, _) =>
+        return command.Writes(context =>
+        {
+            string name = context.Get(s_name);
+            var options = new PermitOptions
             {
-                var options = new PermitOptions
-                {
-                    Ttl = parsed.GetValue(Shared.Ttl).Time,
-                    Wait = parsed.GetValue(Shared.Wait).Time,
-                    Priority = parsed.GetValue(Shared.Priority),
-                    Permits = parsed.GetValue(permits),
-                    Limit = parsed.GetValue(limit),
-                };
-                string semaphore = parsed.GetValue(name)!;
-                return HeldJob.RunAsync(
-                    parsed,
-                    semaphore,
-                    (client, cancellation) => client.Semaphores.TryAcquireAsync(semaphore, options, cancellation),
-                    async (client, cancellation) =>
-                        (await client.Semaphores.FindAsync(semaphore, cancellation))?.Holders.Select(holder => holder.Owner) ?? [],
-                    held => ("LOCKSERVICE_MEMBERS", string.Join(',', held.Members))
-                );
-            }
-        );
+                Ttl = context.Get(CommonOptions.Ttl).Time,
+                Wait = context.Get(CommonOptions.Wait).Time,
+                Priority = context.Get(CommonOptions.Priority),
+                Permits = context.Get(permits),
+                Limit = context.Get(limit),
+            };
+            return LeasedJob.RunAsync(
+                context,
+                name,
+                stop => context.Client.Semaphores.TryAcquireAsync(name, options, stop),
+                async stop => (await context.Client.Semaphores.GetAsync(name, stop))?.Holders.Select(holder => holder.Owner) ?? [],
+                held => ("LOCKSERVICE_MEMBERS", string.Join(',', held.Members))
+            );
+        });
+    }
 
-        var size = new Argument<int>("permits") { Description = "How many there are from now on." };
-        var resize = new Command("resize", "Set how many permits there are. Whoever has one keeps it.") { name, size };
-        resize.SetAction(
-            async (parsed, cancellation) =>
-            {
-                await using LockServiceClient client = Shared.NewClient(parsed);
-                Shared.Tell(
-                    parsed,
-                    await client.Semaphores.SetAsync(
-                        parsed.GetValue(name)!,
-                        new SetSemaphoreRequest { Limit = parsed.GetValue(size) },
-                        cancellation
-                    )
-                );
-                return 0;
-            }
+    private static CliCommand Resize()
+    {
+        var limit = new Argument<int>("limit") { Description = "The new total number of permits." };
+        return new CliCommand(
+            "resize",
+            "Set the total number of permits. Current holders keep theirs.",
+            "lockctl semaphore resize licences 7"
+        )
+        {
+            s_name,
+            limit,
+        }.Writes(async context =>
+            context.Print(
+                await context.Client.Semaphores.SetAsync(context.Get(s_name), new SetSemaphoreRequest { Limit = context.Get(limit) })
+            )
         );
-        return new Command("semaphore", "At most so many at a time.") { run, resize };
     }
 }

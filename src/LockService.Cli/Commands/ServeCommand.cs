@@ -6,13 +6,17 @@ namespace LockService.Cli.Commands;
 /// <summary><c>lockctl serve --memory</c></summary>
 internal static class ServeCommand
 {
-    internal static Command New()
+    internal static Command Create()
     {
         var memory = new Option<bool>("--memory")
         {
-            Description = "Keep nothing when it ends, for tests. Default: the state is in ./lockservice-data.",
+            Description = "Keep the state in memory, for tests. By default it is in ./lockservice-data.",
         };
-        var command = new Command("serve", "Run the service on this machine, at the address where the other commands look for it.")
+        var command = new CliCommand(
+            "serve",
+            "Run the service on this machine. It listens on the address in --url.",
+            "lockctl serve --memory"
+        )
         {
             memory,
         };
@@ -20,15 +24,18 @@ internal static class ServeCommand
             (parsed, _) =>
             {
                 List<string> settings = [];
-                // Whoever has set neither may have told the service itself.
+                // Without --url or the variable, the service's own settings choose the address.
                 if (
-                    parsed.GetValue(Shared.Url) is not null
+                    parsed.GetValue(CommonOptions.Url) is not null
                     || Environment.GetEnvironmentVariable(LockServiceOptions.UrlVariable) is { Length: > 0 }
                 )
                 {
-                    settings.Add(
-                        $"--urls={(parsed.GetValue(Shared.Url) ?? new LockServiceOptions().Url).GetLeftPart(UriPartial.Authority)}"
-                    );
+                    Uri url = parsed.GetValue(CommonOptions.Url) ?? new LockServiceOptions().Url;
+                    settings.Add($"--urls={url.GetLeftPart(UriPartial.Authority)}");
+                    if (url.AbsolutePath != "/")
+                    {
+                        settings.Add($"--LockService:PathBase={url.AbsolutePath}");
+                    }
                 }
 
                 if (parsed.GetValue(memory))
@@ -36,7 +43,7 @@ internal static class ServeCommand
                     settings.Add("--LockService:Store=memory");
                 }
 
-                if (parsed.GetValue(Shared.Json))
+                if (parsed.GetValue(CommonOptions.Json))
                 {
                     settings.Add("--LockService:LogFormat=json");
                 }

@@ -5,24 +5,24 @@ using LockService.Cli.Output;
 
 namespace LockService.Cli.Commands;
 
-/// <summary>The service is a program of its own: it is ten times as large as this one, and few who call it run it.</summary>
+/// <summary>
+/// Runs the service's executable. It is shipped separately, because it is ten times the size of <c>lockctl</c> and few clients need it.
+/// </summary>
 internal static class ServiceProgram
 {
     private static readonly string s_program = OperatingSystem.IsWindows() ? "lockservice.exe" : "lockservice";
 
-    /// <summary>Runs it in the place of this one.</summary>
+    /// <summary>Replaces this process with the service.</summary>
     /// <returns>The exit code.</returns>
     internal static async Task<int> RunAsync(List<string> arguments)
     {
         if (Find() is not { } program)
         {
-            ErrorOutput.Write(
-                $"'{s_program}' is neither beside lockctl nor on the PATH. To get it, run the install script that lockctl came with: sh install.sh lockservice"
-            );
-            return ExitCodes.NotFound;
+            ErrorOutput.Write($"'{s_program}' was not found next to lockctl or on the PATH. Install it with: sh install.sh lockservice");
+            return ExitCodes.ProgramNotFound;
         }
 
-        return OperatingSystem.IsWindows() ? await RunAsync(program, arguments) : Posix.Become(program, [s_program, .. arguments]);
+        return OperatingSystem.IsWindows() ? await RunAsync(program, arguments) : Posix.Exec(program, [s_program, .. arguments]);
     }
 
     private static string? Find() =>
@@ -31,7 +31,9 @@ internal static class ServiceProgram
             .Select(folder => Path.Join(folder, s_program))
             .FirstOrDefault(File.Exists);
 
-    /// <summary>Windows has no way to become another program. Ctrl-C reaches the service, too, and this one waits for its end.</summary>
+    /// <summary>
+    /// Windows has no <c>exec</c>. Ctrl-C also reaches the child, so this process ignores it and waits for the child to exit.
+    /// </summary>
     private static async Task<int> RunAsync(string program, List<string> arguments)
     {
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => context.Cancel = true);

@@ -7,42 +7,32 @@ using Spectre.Console;
 
 namespace LockService.Cli.Commands;
 
-/// <summary><c>lockctl top</c></summary>
+/// <summary><c>lockctl lock top</c></summary>
 internal static class TopCommand
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
-    internal static Command New()
-    {
-        var prefix = new Option<string>("--prefix") { Description = "What the names begin with.", DefaultValueFactory = _ => "" };
-        var command = new Command("top", "Show the held locks with the longest lines, live, until Ctrl-C; with --json once.") { prefix };
-        command.SetAction(
-            async (parsed, _) =>
+    internal static Command Create() =>
+        new CliCommand("top", "Show the locks with the most waiters, live. With --json, print them once.", "lockctl lock top")
+        {
+            CommonOptions.Prefix,
+        }.Reads(async context =>
+        {
+            using var signals = new Signals();
+            string prefix = context.Get(CommonOptions.Prefix);
+            try
             {
-                using var signals = new Signals();
-                await using LockServiceClient client = Shared.NewViewer(parsed);
-                try
-                {
-                    await (
-                        parsed.GetValue(Shared.Json)
-                            ? PrintAsync(client, parsed.GetValue(prefix)!, signals.Stop)
-                            : ShowAsync(client, parsed.GetValue(prefix)!, signals.Stop)
-                    );
-                }
-                catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
-                {
-                    // This is how it ends, be it before there was anything to show.
-                }
-
-                return 0;
+                await (context.IsJson ? PrintAsync(context.Client, prefix, signals.Stop) : ShowAsync(context.Client, prefix, signals.Stop));
             }
-        );
-        return command;
-    }
+            catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+            {
+                // Ctrl-C is the normal way to end this command.
+            }
+        });
 
     private static async Task PrintAsync(LockServiceClient client, string prefix, CancellationToken stop)
     {
-        foreach (Row row in await FindAsync(client, prefix, stop))
+        foreach (Row row in await ListAsync(client, prefix, stop))
         {
             Console.WriteLine(row.Json);
         }
@@ -69,7 +59,7 @@ internal static class TopCommand
                     {
                         table = await ReadAsync(client, prefix, stop);
                     }
-                    catch (LockServiceException e) when (e.IsPassing)
+                    catch (LockServiceException e) when (e.IsTransient)
                     {
                         table.Caption(e.Problem.Detail);
                     }
@@ -79,11 +69,11 @@ internal static class TopCommand
             });
     }
 
-    private static async Task<Table> ReadAsync(LockServiceClient client, string prefix, CancellationToken cancellation)
+    private static async Task<Table> ReadAsync(LockServiceClient client, string prefix, CancellationToken cancellationToken)
     {
-        Table table = Row.NewTable(ResourceKind.All[0].Columns);
+        Table table = Row.NewTable(ResourceKind.Locks.Columns);
         int shown = Math.Max(5, AnsiConsole.Profile.Height - 6);
-        Row[] rows = await FindAsync(client, prefix, cancellation);
+        Row[] rows = await ListAsync(client, prefix, cancellationToken);
         foreach (Row row in rows.Take(shown))
         {
             row.AddTo(table);
@@ -92,11 +82,11 @@ internal static class TopCommand
         return table.Title($"{rows.Length} locks are held");
     }
 
-    /// <summary>The held locks, those with the longest lines first.</summary>
-    private static async Task<Row[]> FindAsync(LockServiceClient client, string prefix, CancellationToken cancellation) =>
+    /// <summary>Lists the held locks, with the longest queues first.</summary>
+    private static async Task<Row[]> ListAsync(LockServiceClient client, string prefix, CancellationToken cancellationToken) =>
         [
-            .. (await ResourceKind.All[0].List(client, prefix, false, cancellation).ToListAsync(cancellation)).OrderByDescending(row =>
-                long.Parse(row.Cells[^1], CultureInfo.InvariantCulture)
+            .. (await ResourceKind.Locks.List(client, prefix, false, cancellationToken).ToListAsync(cancellationToken)).OrderByDescending(
+                row => long.Parse(row.Cells[^1], CultureInfo.InvariantCulture)
             ),
         ];
 }

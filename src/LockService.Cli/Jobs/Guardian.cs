@@ -5,36 +5,45 @@ using LockService.Cli.Output;
 namespace LockService.Cli.Jobs;
 
 /// <summary>
-/// Runs a job and ends it in time, whatever becomes of <c>lockctl</c>: a process of its own, so that it goes on when that one is killed or frozen.
+/// A watchdog that runs the job and kills it before its lease can expire. It is a separate process, so that it still works when
+/// <c>lockctl</c> is killed or frozen.
 /// </summary>
 /// <remarks>
-/// 1. <c>lockctl</c> starts it as the leader of a process group and tells it through a pipe, again and again, until when the job may work.
-/// 2. The job belongs to that group, and so does what it starts. What leaves the group falls to the guardian when its parent ends.
-/// 3. When the term is over, everything that descends from the guardian is told to end, and then killed. The same happens when the pipe is closed: <c>lockctl</c> has
-///    died.
-/// 4. When the job's own process has ended, what it left behind is killed: it would go on without the lock.
+/// <list type="number">
+/// <item><c>lockctl</c> starts the guardian as the leader of a new process group, and keeps sending it the job's deadline over a pipe.</item>
+/// <item>The job and its children belong to that group. On Linux the guardian is also a subreaper, so a process that leaves the group
+/// remains its descendant. macOS has no equivalent: such a process escapes.</item>
+/// <item>At the deadline, or when the pipe closes because <c>lockctl</c> has died, the job gets SIGTERM and later SIGKILL.</item>
+/// <item>When the job's main process exits, its remaining children are killed, because they would keep running without the lock.</item>
+/// </list>
 /// </remarks>
 internal static unsafe class Guardian
 {
-    /// <summary>The first argument of a <c>lockctl</c> that is to be one.</summary>
+    /// <summary>The hidden first argument that makes <c>lockctl</c> run as a guardian.</summary>
     internal const string Command = "guard-job";
 
-    /// <summary>What it is called, so that whoever kills all of <c>lockctl</c> by name spares it.</summary>
+    /// <summary>The process name. It differs from <c>lockctl</c>, so that killing that by name leaves the guardian alive.</summary>
     internal const string Name = "job-guardian";
 
-    /// <summary>Where it hears of the job's term.</summary>
-    internal const int TermDescriptor = 3;
+    /// <summary>The file descriptor from which it reads deadlines.</summary>
+    internal const int DeadlineDescriptor = 3;
 
     private const int NameProcess = 15;
     private const int AdoptOrphans = 36;
     private const int NoSuchFile = 2;
 
-    /// <summary>How long it sleeps at most: the machine may have slept meanwhile, which no timeout counts.</summary>
-    private static readonly long s_nap = 200_000_000;
+    /// <summary>
+    /// The longest single wait. Poll timeouts do not count time that the machine spends asleep, so the clock is re-read often.
+    /// </summary>
+    private static readonly long s_maxPollNanoseconds = 200_000_000;
 
-    private static volatile bool s_overdue;
-    private static volatile bool s_over;
-    private static bool s_isAlone;
+    /// <summary>False on macOS, where only the process group is killed. The variable selects that behaviour on Linux, to test it.</summary>
+    private static readonly bool s_tracksDescendants =
+        OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("LOCKCTL_PROCESS_GROUP_ONLY") != "1";
+
+    private static volatile bool s_isOverdue;
+    private static volatile bool s_hasJobEnded;
+    private static bool s_isOrphaned;
 
     internal static int Run(string[] command)
     {
@@ -49,19 +58,22 @@ internal static unsafe class Guardian
             Posix.TerminalOutput
         );
         Posix.ExpectChildren();
-        Posix.Control(AdoptOrphans, 1);
-        fixed (byte* name = "job-guardian\0"u8)
+        if (s_tracksDescendants)
         {
-            Posix.Control(NameProcess, (nuint)name);
+            Posix.Control(AdoptOrphans, 1);
+            fixed (byte* name = "job-guardian\0"u8)
+            {
+                Posix.Control(NameProcess, (nuint)name);
+            }
         }
 
-        JobTerm term = default;
-        while (term == default)
+        JobDeadline deadline = default;
+        while (deadline == default)
         {
-            term = ReadTerm(term, Timeout.Infinite);
+            deadline = ReadDeadline(deadline, Timeout.Infinite);
         }
 
-        if (term.EndAt <= JobTerm.Now)
+        if (deadline.TerminateAt <= JobDeadline.Now)
         {
             return ExitCodes.Lost;
         }
@@ -70,21 +82,30 @@ internal static unsafe class Guardian
         if (job < 0)
         {
             ErrorOutput.Write($"{command[0]}: {Reason(command[0], -job)}");
-            return job == -NoSuchFile ? ExitCodes.NotFound : ExitCodes.NotRunnable;
+            return job == -NoSuchFile ? ExitCodes.ProgramNotFound : ExitCodes.NotExecutable;
         }
 
-        new Thread(() => WatchOrDie(term)) { IsBackground = true }.Start();
+        new Thread(() => WatchOrDie(deadline)) { IsBackground = true }.Start();
         return WaitFor(job);
     }
 
-    /// <summary>Why a program cannot be run, in the words of shells.</summary>
-    private static string Reason(string program, int error) =>
-        error != NoSuchFile ? Marshal.GetPInvokeErrorMessage(error)
-        : File.Exists(program) ? "the interpreter in its first line was not found"
-        : program.Contains('/', StringComparison.Ordinal) ? "no such file"
-        : "command not found";
+    /// <summary>Explains why a program cannot be started, in the wording of a shell.</summary>
+    private static string Reason(string program, int error)
+    {
+        if (error != NoSuchFile)
+        {
+            return Marshal.GetPInvokeErrorMessage(error);
+        }
 
-    /// <summary>Waits until nothing is left of the job.</summary>
+        if (File.Exists(program))
+        {
+            return "the interpreter in its first line was not found";
+        }
+
+        return program.Contains('/', StringComparison.Ordinal) ? "no such file" : "command not found";
+    }
+
+    /// <summary>Reaps children until none is left, and returns the job's exit code.</summary>
     private static int WaitFor(int job)
     {
         int exitCode = 0;
@@ -92,7 +113,7 @@ internal static unsafe class Guardian
         {
             if (end.IsStoppedAtTerminal)
             {
-                // Nobody could let it go on, and it would keep the lock.
+                // Undo Ctrl-Z. The shell cannot resume this job, and it would hold the lock indefinitely.
                 Posix.Signal(child, Posix.Continue);
             }
             else if (!end.IsStopped)
@@ -100,86 +121,97 @@ internal static unsafe class Guardian
                 if (child == job)
                 {
                     exitCode = end.ExitCode;
-                    s_over = true;
+                    s_hasJobEnded = true;
                 }
 
-                if (s_over)
+                if (s_hasJobEnded)
                 {
                     KillDescendants();
                 }
             }
         }
 
-        return s_overdue ? ExitCodes.Lost : exitCode;
+        return s_isOverdue ? ExitCodes.Lost : exitCode;
     }
 
-    /// <summary>A guardian that fails must not leave a job behind that nobody ends.</summary>
-    private static void WatchOrDie(JobTerm term)
+    /// <summary>If the watchdog thread fails, the job must not keep running unsupervised.</summary>
+    private static void WatchOrDie(JobDeadline deadline)
     {
         try
         {
-            Watch(term);
+            Watch(deadline);
         }
         catch (Exception e)
         {
-            ErrorOutput.Write($"the job is killed, since nobody can watch over it: {e}");
-            Posix.Signal(0, Posix.Kill);
+            ErrorOutput.Write($"killing the job, because its guardian failed: {e}");
+            Posix.Signal(-Environment.ProcessId, Posix.Kill);
         }
     }
 
-    private static void Watch(JobTerm term)
+    private static void Watch(JobDeadline deadline)
     {
-        // What is done for the first time takes its time, and later there is none to lose.
-        _ = FindDescendants();
+        // Warm up the JIT now, because at the deadline there is no time for it.
+        _ = s_tracksDescendants ? FindDescendants() : null;
         while (true)
         {
-            long now = JobTerm.Now;
-            if (now >= term.KillAt)
+            long now = JobDeadline.Now;
+            if (now >= deadline.KillAt)
             {
-                s_overdue = true;
+                s_isOverdue = true;
                 KillDescendants();
             }
-            else if (now >= term.EndAt && !s_overdue)
+            else if (now >= deadline.TerminateAt && !s_isOverdue)
             {
-                // To the whole group; the guardian itself does not listen.
-                s_overdue = true;
-                Posix.Signal(0, Posix.Terminate);
+                // Signal the whole group. The guardian itself ignores SIGTERM.
+                s_isOverdue = true;
+                Posix.Signal(-Environment.ProcessId, Posix.Terminate);
             }
 
-            long next = s_overdue ? term.KillAt : term.EndAt;
-            long nap = next > now ? Math.Min(next - now, s_nap) : s_nap / 20;
-            term = ReadTerm(term, (int)(nap / 1_000_000) + 1);
+            long next = s_isOverdue ? deadline.KillAt : deadline.TerminateAt;
+            long pollTime = next > now ? Math.Min(next - now, s_maxPollNanoseconds) : s_maxPollNanoseconds / 20;
+            deadline = ReadDeadline(deadline, (int)(pollTime / 1_000_000) + 1);
         }
     }
 
-    /// <summary>The newest term, if there is one in time, and else the one that is known.</summary>
-    private static JobTerm ReadTerm(JobTerm known, int milliseconds)
+    /// <summary>Waits for the next deadline from <c>lockctl</c>, and returns the known one if none arrives in time.</summary>
+    private static JobDeadline ReadDeadline(JobDeadline known, int milliseconds)
     {
-        var entry = new Posix.PollEntry { Descriptor = s_isAlone ? -1 : TermDescriptor, Wanted = 1 };
+        var entry = new Posix.PollEntry { Descriptor = s_isOrphaned ? -1 : DeadlineDescriptor, Wanted = Posix.PollReadable };
         if (Posix.Poll(&entry, 1, milliseconds) <= 0)
         {
             return known;
         }
 
-        JobTerm term;
-        nint length = Posix.Read(TermDescriptor, &term, sizeof(JobTerm));
-        if (length == sizeof(JobTerm))
+        JobDeadline deadline;
+        nint length = Posix.Read(DeadlineDescriptor, &deadline, sizeof(JobDeadline));
+        if (length == sizeof(JobDeadline))
         {
-            return term;
+            return deadline;
         }
 
         if (length == 0)
         {
-            s_isAlone = true;
+            s_isOrphaned = true;
             return known.Abandoned();
         }
 
         return known;
     }
 
-    /// <summary>Kills everything that the job has started, in its group or not. Whoever is started meanwhile is found when its parent has ended.</summary>
+    /// <summary>
+    /// Kills the job and its children. On Linux, a child that is forked during the scan is caught when its parent is reaped.
+    /// </summary>
     private static void KillDescendants()
     {
+        if (!s_tracksDescendants)
+        {
+            // Move to lockctl's group first, in order to survive the signal and report the job's exit code. The move fails if lockctl
+            // has died. The guardian is then killed with the job, and no process is waiting for the exit code.
+            Posix.MoveToGroup(0, Posix.GroupOf(Posix.ParentId()));
+            Posix.Signal(-Environment.ProcessId, Posix.Kill);
+            return;
+        }
+
         foreach (int process in FindDescendants())
         {
             Posix.Signal(process, Posix.Kill);
@@ -216,12 +248,12 @@ internal static unsafe class Guardian
         }
     }
 
-    /// <returns>Null if the process has gone, or is hidden: then it is another user's.</returns>
+    /// <returns>Null if the process has exited, or is hidden because it belongs to another user.</returns>
     private static int? ParentOf(int process)
     {
         try
         {
-            // The name in parentheses may have anything in it; the state and the parent follow.
+            // The name in parentheses can contain any character. The state and the parent's id follow the last parenthesis.
             string stat = File.ReadAllText($"/proc/{process}/stat");
             string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ');
             return fields.Length > 2 ? int.Parse(fields[2], CultureInfo.InvariantCulture) : null;

@@ -1,48 +1,43 @@
 using System.Collections;
+using System.IO.Pipes;
+using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using Microsoft.Win32.SafeHandles;
 
 namespace LockService.Cli.Jobs;
 
-/// <summary>A command that works only while a lease lasts.</summary>
+/// <summary>The user's command, which may run only while a lease is held.</summary>
 /// <param name="command">The program and its arguments.</param>
-/// <param name="lease">The lease on what it needs.</param>
-/// <param name="ttl">How long that lasts from a renewal on.</param>
+/// <param name="lease">The lease.</param>
+/// <param name="ttl">The lease's TTL.</param>
 internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan ttl)
 {
     private const int StandardInput = 0;
 
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly Lock s_spawnLock = new();
 
-    /// <summary>Variables that it gets beside those of this process.</summary>
+    private static readonly TimeSpan s_maxUpdateInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Environment variables to set in addition to the inherited ones.</summary>
     internal IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>What it reads as its input; null for the input of this process.</summary>
+    /// <summary>The job's standard input; null to inherit it.</summary>
     internal ReadOnlyMemory<byte>? Input { get; init; }
 
-    /// <summary>The environment of this process, as programs get it.</summary>
+    /// <summary>This process's environment as <c>NAME=value</c> strings.</summary>
     internal static IEnumerable<string> OwnEnvironment =>
         System.Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(one => $"{one.Key}={one.Value}");
 
-    /// <summary>Runs it to its end, or until the lease is in danger. Then nothing of it is left.</summary>
-    /// <param name="signals">Hands it the signals that this process gets; null if it is not to have them.</param>
-    /// <returns>Its exit code, or one of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Runs the job until it exits or the lease is lost. None of its processes is left afterwards.</summary>
+    /// <param name="signals">Forwards this process's signals to the job; null to forward none.</param>
+    /// <returns>The job's exit code, or one of <see cref="ExitCodes"/>.</returns>
     internal async Task<int> RunAsync(Signals? signals)
     {
-        (int termRead, int termWrite) = Posix.NewPipe(blocks: false);
-        (int inputRead, int inputWrite) = Input is null ? (StandardInput, -1) : Posix.NewPipe();
-        int guardian = Posix.Spawn(
-            System.Environment.ProcessPath!,
-            [Guardian.Name, Guardian.Command, .. command],
-            OwnEnvironment.Concat(Environment.Select(one => $"{one.Key}={one.Value}")),
-            ownGroup: true,
-            Input is null ? [(termRead, Guardian.TermDescriptor)] : [(termRead, Guardian.TermDescriptor), (inputRead, StandardInput)]
-        );
-        Posix.Close(termRead);
-        if (inputWrite >= 0)
+        (int guardian, AnonymousPipeServerStream deadlines, AnonymousPipeServerStream? input) = StartGuardian();
+        await using AnonymousPipeServerStream closeDeadlines = deadlines;
+        if (input is not null)
         {
-            Posix.Close(inputRead);
-            _ = WriteInputAsync(inputWrite);
+            _ = WriteInputAsync(input);
         }
 
         if (guardian < 0)
@@ -63,21 +58,21 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
-        TimeSpan pause = ttl / 12 < s_longestPause ? ttl / 12 : s_longestPause;
+        TimeSpan interval = Durations.Min(ttl / 12, s_maxUpdateInterval);
         do
         {
-            Tell(termWrite, JobTerm.Of(lease, ttl));
+            Send(deadlines, JobDeadline.Of(lease, ttl));
             if (lease.Remaining <= ttl / 20)
             {
-                // The guardian has done it, unless it is frozen.
+                // The guardian has already killed the job, unless it is frozen.
                 Posix.Signal(-guardian, Posix.Kill);
             }
         } while (
-            await Task.WhenAny(ended, Task.Delay(pause, TimeProvider.System, lease.IsHeld ? lease.Lost : CancellationToken.None)) != ended
+            await Task.WhenAny(ended, Task.Delay(interval, TimeProvider.System, lease.IsHeld ? lease.Lost : CancellationToken.None))
+            != ended
         );
 
         signals?.ForwardTo(0);
-        Posix.Close(termWrite);
         if (hasTerminal)
         {
             Posix.SetForegroundGroup(StandardInput, Posix.OwnGroup());
@@ -86,9 +81,49 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
         return await ended;
     }
 
-    private static unsafe void Tell(int descriptor, JobTerm term) => Posix.Write(descriptor, &term, sizeof(JobTerm));
+    /// <summary>Sends a deadline, unless the pipe is full: a frozen guardian must not block this process.</summary>
+    private static unsafe void Send(AnonymousPipeServerStream pipe, JobDeadline deadline)
+    {
+        var entry = new Posix.PollEntry { Descriptor = DescriptorOf(pipe.SafePipeHandle), Wanted = Posix.PollWritable };
+        if (Posix.Poll(&entry, 1, 0) > 0)
+        {
+            Posix.Write(entry.Descriptor, &deadline, sizeof(JobDeadline));
+        }
+    }
 
-    /// <summary>A guardian ends after everything that the job has started. If it was killed itself, that is still to be done.</summary>
+    private static int DescriptorOf(SafePipeHandle handle) => (int)handle.DangerousGetHandle();
+
+    /// <returns>The guardian's process id or a negative error number, and the write ends of its pipes.</returns>
+    private (int Guardian, AnonymousPipeServerStream Deadlines, AnonymousPipeServerStream? Input) StartGuardian()
+    {
+        // macOS cannot create a pipe and mark it close-on-exec atomically. Without the lock, a guardian that starts at the same time
+        // could inherit a write end, and this guardian would not notice that lockctl has died.
+        lock (s_spawnLock)
+        {
+            var deadlines = new AnonymousPipeServerStream(PipeDirection.Out);
+            AnonymousPipeServerStream? input = Input is null ? null : new(PipeDirection.Out);
+            List<(int From, int To)> descriptors = [(DescriptorOf(deadlines.ClientSafePipeHandle), Guardian.DeadlineDescriptor)];
+            if (input is not null)
+            {
+                descriptors.Add((DescriptorOf(input.ClientSafePipeHandle), StandardInput));
+            }
+
+            // An outer lockctl may have set the same variables, and this job must not see its fencing token.
+            IEnumerable<string> inherited = OwnEnvironment.Where(variable => !Environment.ContainsKey(variable.Split('=')[0]));
+            int guardian = Posix.Spawn(
+                System.Environment.ProcessPath!,
+                [Guardian.Name, Guardian.Command, .. command],
+                inherited.Concat(Environment.Select(variable => $"{variable.Key}={variable.Value}")),
+                ownGroup: true,
+                [.. descriptors]
+            );
+            deadlines.DisposeLocalCopyOfClientHandle();
+            input?.DisposeLocalCopyOfClientHandle();
+            return (guardian, deadlines, input);
+        }
+    }
+
+    /// <summary>Waits for the guardian, then kills its process group in case the guardian was killed before it could clean up.</summary>
     private int WaitFor(int guardian)
     {
         ProcessEnd end;
@@ -101,16 +136,18 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
         return end.ExitCode == ExitCodes.Signal + Posix.Kill && lease.Remaining <= ttl / 10 ? ExitCodes.Lost : end.ExitCode;
     }
 
-    private async Task WriteInputAsync(int descriptor)
+    private async Task WriteInputAsync(AnonymousPipeServerStream pipe)
     {
         try
         {
-            await using var stream = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.Write, bufferSize: 0);
-            await stream.WriteAsync(Input!.Value);
+            await using (pipe)
+            {
+                await pipe.WriteAsync(Input!.Value);
+            }
         }
         catch (IOException)
         {
-            // The job need not read it.
+            // The job exited without reading its input, which is allowed.
         }
     }
 }

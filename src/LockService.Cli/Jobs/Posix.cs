@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace LockService.Cli.Jobs;
 
 /// <summary>
-/// The calls to the system for which .NET has no equal: processes in groups of their own, with chosen descriptors, whose ends are seen whoever started them.
+/// The system calls for process groups, file descriptors and child reaping that .NET does not expose. Linux and macOS only.
 /// </summary>
 internal static unsafe partial class Posix
 {
@@ -13,30 +13,33 @@ internal static unsafe partial class Posix
     internal const int Kill = 9;
     internal const int Pipe = 13;
     internal const int Terminate = 15;
-    internal const int Child = 17;
-    internal const int Continue = 18;
-    internal const int TerminalStop = 20;
     internal const int TerminalInput = 21;
     internal const int TerminalOutput = 22;
 
+    // These three signals have different numbers on macOS.
+    internal static readonly int Child = OperatingSystem.IsMacOS() ? 20 : 17;
+    internal static readonly int Continue = OperatingSystem.IsMacOS() ? 19 : 18;
+    internal static readonly int TerminalStop = OperatingSystem.IsMacOS() ? 18 : 20;
+
+    internal const short PollReadable = 1;
+    internal const short PollWritable = 4;
+
     private const int Interrupted = 4;
-    private const int CloseOnExec = 0x80000;
-    private const int DoNotBlock = 0x800;
     private const int Untraced = 2;
     private const short SetGroup = 2;
     private const short SetDefaults = 4;
     private const short SetMask = 8;
 
-    /// <summary>More than any C library needs for one of its opaque structures here.</summary>
+    /// <summary>A buffer size that exceeds every C library's opaque spawn structures.</summary>
     private const int Opaque = 512;
 
-    /// <summary>Starts a program with the signals as they are by default.</summary>
-    /// <param name="file">The program, looked for on the path.</param>
-    /// <param name="command">What it is told to be called, and its arguments.</param>
-    /// <param name="environment">All of its environment.</param>
-    /// <param name="ownGroup">Whether it leads a new process group.</param>
-    /// <param name="descriptors">Which descriptor it gets under which number, beside the first three.</param>
-    /// <returns>Its process id, or the error, negative.</returns>
+    /// <summary>Starts a program with default signal dispositions and an empty signal mask.</summary>
+    /// <param name="file">The program, which is searched for on the PATH.</param>
+    /// <param name="command">Its argv, starting with its name.</param>
+    /// <param name="environment">Its complete environment.</param>
+    /// <param name="ownGroup">Whether it becomes the leader of a new process group.</param>
+    /// <param name="descriptors">File descriptors to pass to it, and their numbers in the child.</param>
+    /// <returns>The process id, or the negated error number.</returns>
     internal static int Spawn(
         string file,
         IReadOnlyList<string> command,
@@ -76,21 +79,20 @@ internal static unsafe partial class Posix
         }
     }
 
-    /// <summary>Has this process run another program from now on.</summary>
-    /// <param name="file">The program.</param>
-    /// <param name="command">What it is told to be called, and its arguments.</param>
-    /// <returns>Not at all.</returns>
-    /// <exception cref="InvalidOperationException">It cannot be run.</exception>
-    internal static int Become(string file, IReadOnlyList<string> command)
+    /// <summary>Replaces this process with another program. Does not return.</summary>
+    /// <param name="file">The program's path.</param>
+    /// <param name="command">Its argv, starting with its name.</param>
+    /// <exception cref="InvalidOperationException">The program cannot be executed.</exception>
+    internal static int Exec(string file, IReadOnlyList<string> command)
     {
         Execute(file, ToNative(command));
         throw new InvalidOperationException($"{file}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    /// <summary>Waits until a child ends or stops.</summary>
-    /// <param name="process">The child; -1 for any.</param>
-    /// <param name="end">How it ended.</param>
-    /// <returns>The child; -1 if there is none any more.</returns>
+    /// <summary>Waits until a child exits or stops.</summary>
+    /// <param name="process">The child's id; -1 for any child.</param>
+    /// <param name="end">Its status.</param>
+    /// <returns>The child's id; -1 if there are no children left.</returns>
     internal static int Wait(int process, out ProcessEnd end)
     {
         int child;
@@ -104,17 +106,7 @@ internal static unsafe partial class Posix
         return child;
     }
 
-    /// <summary>Makes a pipe that programs started later do not inherit.</summary>
-    /// <param name="blocks">Whether whoever writes waits for the reader if there is much unread.</param>
-    internal static (int Read, int Write) NewPipe(bool blocks = true)
-    {
-        int* ends = stackalloc int[2];
-        return Pipe2(ends, CloseOnExec | (blocks ? 0 : DoNotBlock)) == 0
-            ? (ends[0], ends[1])
-            : throw new InvalidOperationException($"No pipe could be made: error {Marshal.GetLastPInvokeError()}.");
-    }
-
-    /// <summary>Has signals ignored.</summary>
+    /// <summary>Sets signals to be ignored.</summary>
     internal static void Ignore(params ReadOnlySpan<int> signals)
     {
         foreach (int signal in signals)
@@ -123,15 +115,14 @@ internal static unsafe partial class Posix
         }
     }
 
-    /// <summary>Undoes that whoever started this program had the ends of children ignored: they could not be waited for.</summary>
+    /// <summary>
+    /// Restores the default SIGCHLD disposition. If the parent process ignored that signal, children could not be waited for.
+    /// </summary>
     internal static void ExpectChildren() => SetHandler(Child, 0);
 
-    /// <summary>Sends a signal to a process, or, if it is negative, to a group. One that has gone needs none.</summary>
+    /// <summary>Sends a signal to a process, or to a process group if the id is negative.</summary>
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     internal static partial int Signal(int process, int signal);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    internal static partial void Close(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     internal static partial nint Write(int descriptor, void* data, nint length);
@@ -148,7 +139,16 @@ internal static unsafe partial class Posix
     [LibraryImport("libc", EntryPoint = "getpgrp")]
     internal static partial int OwnGroup();
 
-    /// <summary>The group that a terminal listens to; -1 if the descriptor is none.</summary>
+    [LibraryImport("libc", EntryPoint = "getppid")]
+    internal static partial int ParentId();
+
+    [LibraryImport("libc", EntryPoint = "getpgid", SetLastError = true)]
+    internal static partial int GroupOf(int process);
+
+    [LibraryImport("libc", EntryPoint = "setpgid", SetLastError = true)]
+    internal static partial int MoveToGroup(int process, int group);
+
+    /// <summary>Returns the terminal's foreground process group; -1 if the descriptor is not a terminal.</summary>
     [LibraryImport("libc", EntryPoint = "tcgetpgrp", SetLastError = true)]
     internal static partial int ForegroundGroup(int terminal);
 
@@ -157,9 +157,6 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", EntryPoint = "signal", SetLastError = true)]
     private static partial nint SetHandler(int signal, nint handler);
-
-    [LibraryImport("libc", EntryPoint = "pipe2", SetLastError = true)]
-    private static partial int Pipe2(int* ends, int flags);
 
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     private static partial int WaitPid(int process, out int status, int options);
@@ -228,7 +225,7 @@ internal static unsafe partial class Posix
         NativeMemory.Free(list);
     }
 
-    /// <summary>What <c>poll</c> waits for.</summary>
+    /// <summary><c>struct pollfd</c>.</summary>
     internal struct PollEntry
     {
         internal int Descriptor;
@@ -237,15 +234,15 @@ internal static unsafe partial class Posix
     }
 }
 
-/// <summary>How a process ended, or that it only stopped.</summary>
-/// <param name="status">As <c>waitpid</c> tells it.</param>
+/// <summary>The status of a child that has exited or stopped.</summary>
+/// <param name="status">The raw status from <c>waitpid</c>.</param>
 internal readonly struct ProcessEnd(int status)
 {
-    /// <summary>Whether it is only stopped, because somebody pressed Ctrl-Z.</summary>
+    /// <summary>Whether the process was stopped by Ctrl-Z.</summary>
     internal bool IsStoppedAtTerminal => (status & 0xff) == 0x7f && ((status >> 8) & 0xff) == Posix.TerminalStop;
 
     internal bool IsStopped => (status & 0xff) == 0x7f;
 
-    /// <summary>Its exit code; 128 and the signal if one ended it, as shells have it.</summary>
+    /// <summary>The exit code, or 128 plus the signal's number if a signal killed the process.</summary>
     internal int ExitCode => (status & 0x7f) == 0 ? (status >> 8) & 0xff : 128 + (status & 0x7f);
 }

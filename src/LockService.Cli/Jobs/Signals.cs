@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace LockService.Cli.Jobs;
 
-/// <summary>The wish that this program ends: it goes to the job while there is one, and else ends what is being waited for.</summary>
+/// <summary>Handles termination signals: forwards them to the job while one is running, and otherwise cancels <see cref="Stop"/>.</summary>
 internal sealed class Signals : IDisposable
 {
     private static readonly Dictionary<PosixSignal, int> s_numbers = new()
@@ -19,24 +19,23 @@ internal sealed class Signals : IDisposable
 
     internal Signals()
     {
-        if (OperatingSystem.IsLinux())
+        if (!OperatingSystem.IsWindows())
         {
-            // Only there are jobs.
             Posix.ExpectChildren();
-            // While the job has the terminal, this program may still write to it.
+            // lockctl must be able to print while the job owns the terminal.
             Posix.Ignore(Posix.TerminalOutput);
         }
 
         _registrations = [.. s_numbers.Keys.Select(signal => PosixSignalRegistration.Create(signal, Take))];
     }
 
-    /// <summary>Fires when there was a signal and no job.</summary>
+    /// <summary>Cancelled by a signal that arrives while no job is running.</summary>
     internal CancellationToken Stop => _stop.Token;
 
-    /// <summary>The exit code after a signal.</summary>
+    /// <summary>128 plus the number of the signal that cancelled <see cref="Stop"/>.</summary>
     internal int ExitCode { get; private set; }
 
-    /// <summary>Hands signals to a process group from now on; 0 for none.</summary>
+    /// <summary>Forwards later signals to a process group; 0 stops forwarding.</summary>
     internal void ForwardTo(int group) => _group = group;
 
     public void Dispose()

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Cli.Output;
 
-/// <summary>What the client has to say, for whoever sits at the terminal: the same thing once, however often it happens in a row.</summary>
+/// <summary>Writes the client's warnings to standard error, and suppresses consecutive duplicates.</summary>
 internal sealed class ErrorOutput : ILogger<LockServiceClient>
 {
     private string? _last;
@@ -21,13 +21,13 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
         Func<TState, Exception?, string> formatter
     )
     {
-        string text = formatter(state, exception);
+        string text = $"{formatter(state, exception)} {exception?.Message}".TrimEnd();
         if (IsEnabled(logLevel) && Interlocked.Exchange(ref _last, text) != text)
         {
             Write(text);
         }
     }
 
-    /// <summary>Prints a sentence where it does not get among the results.</summary>
+    /// <summary>Writes a message to standard error.</summary>
     internal static void Write(string text) => Console.Error.WriteLine($"lockctl: {text}");
 }

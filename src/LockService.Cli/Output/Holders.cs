@@ -2,17 +2,17 @@ using LockService.Client;
 
 namespace LockService.Cli.Output;
 
-/// <summary>Who has what somebody else wants.</summary>
+/// <summary>Formats the holders of a resource for messages.</summary>
 internal static class Holders
 {
     private const int Named = 5;
 
-    /// <summary>To know it is no reason to wait any longer.</summary>
+    /// <summary>The holders are only informational, so reading them must not delay the command for long.</summary>
     private static readonly TimeSpan s_time = TimeSpan.FromSeconds(2);
 
-    /// <summary>Finds out who they are.</summary>
-    /// <returns>As the end of a sentence: empty if nobody has it any more, or if that cannot be read now.</returns>
-    internal static async Task<string> FindAsync(Func<CancellationToken, Task<IEnumerable<string>>> find)
+    /// <summary>Reads the holders' names.</summary>
+    /// <returns>A suffix such as <c>: held by a, b</c>; empty if there are no holders or they cannot be read.</returns>
+    internal static async Task<string> DescribeAsync(Func<CancellationToken, Task<IEnumerable<string>>> find)
     {
         using var limit = new CancellationTokenSource(s_time);
         try
@@ -26,7 +26,7 @@ internal static class Holders
         }
     }
 
-    /// <summary>Their names, unless there are very many.</summary>
+    /// <summary>Joins up to five names, and counts the rest.</summary>
     internal static string Name(IEnumerable<string> owners)
     {
         string[] all = [.. owners];

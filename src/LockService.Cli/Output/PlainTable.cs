@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LockService.Cli.Output;
 
-/// <summary>Columns of text as wide as what is in them, without anything that other programs would have to cut away. Many thousand rows take no time.</summary>
+/// <summary>An aligned text table without borders or colours, so that scripts can parse it. Fast for thousands of rows.</summary>
 internal sealed class PlainTable
 {
     private const string Gap = "   ";
@@ -17,7 +17,7 @@ internal sealed class PlainTable
         Add(titles);
     }
 
-    /// <summary>Adds a row. Where a cell has several lines, so has the row.</summary>
+    /// <summary>Adds a row. A cell may span several lines.</summary>
     internal void Add(string[] cells)
     {
         string[][] columns = Array.ConvertAll(cells, cell => cell.Split('\n'));
@@ -43,7 +43,7 @@ internal sealed class PlainTable
         return text.ToString();
     }
 
-    /// <summary>What others have chosen must not command the terminal.</summary>
-    private static string Printable(string text) =>
+    /// <summary>Replaces control characters, so that names chosen by other clients cannot inject terminal escape sequences.</summary>
+    internal static string Printable(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '?' : c)) : text;
 }

@@ -1,37 +1,49 @@
 using System.Globalization;
+using System.Text.Json;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Contracts.Audit;
+using LockService.Contracts.Configuration;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Groups;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Queues;
+using LockService.Contracts.RateLimits;
+using LockService.Contracts.Schedules;
+using LockService.Contracts.Semaphores;
 
 namespace LockService.Cli.Output;
 
-/// <summary>What can be listed, looked at and followed.</summary>
-/// <param name="Name">As in the service's routes.</param>
-/// <param name="Columns">The columns of its tables.</param>
-/// <param name="List">Those whose names begin with a prefix, all of them or one level.</param>
-/// <param name="Find">One of them; null if there is none.</param>
-/// <param name="Follow">What happens to one; null if nothing is told of this kind.</param>
+/// <summary>How <c>get</c>, <c>list</c> and <c>watch</c> read and display one kind of resource.</summary>
+/// <param name="Noun">The noun on the command line.</param>
+/// <param name="Columns">The table's column headings.</param>
+/// <param name="List">Lists the resources with a name prefix, optionally only one level.</param>
+/// <param name="Get">Reads one resource, or returns null if it does not exist.</param>
+/// <param name="Watch">Streams the events of one resource; null if the kind has no <c>watch</c> command.</param>
 internal sealed record ResourceKind(
-    string Name,
+    string Noun,
     string[] Columns,
     Func<LockServiceClient, string, bool, CancellationToken, IAsyncEnumerable<Row>> List,
-    Func<LockServiceClient, string, CancellationToken, Task<Row?>> Find,
-    Func<LockServiceClient, string, CancellationToken, IAsyncEnumerable<Row>>? Follow = null
+    Func<LockServiceClient, string, CancellationToken, Task<Row?>> Get,
+    Func<LockServiceClient, string, CancellationToken, IAsyncEnumerable<Row>>? Watch = null
 )
 {
-    internal static IReadOnlyList<ResourceKind> All { get; } =
-    [
+    internal static ResourceKind Locks { get; } =
         new(
-            "locks",
-            ["lock", "held by", "token", "left", "waiting"],
+            "lock",
+            ["lock", "held by", "token", "expires in", "waiting"],
             (client, prefix, isOneLevel, stop) =>
                 RowsOf(client.Locks.ListAsync(prefix, stop), isOneLevel, one =>
-                    Row.Of(one, CellsOf(one.Name, one.Holders, one.QueueLength))
+                    Row.Of(one, CellsOf(one.Name, one.Holders, one.QueueLength, one.LockDelayRemainingMs, one.LastOwner))
                 ),
             async (client, name, stop) =>
-                await client.Locks.GetAsync(name, stop) is var one ? Row.Of(one, CellsOf(one.Name, one.Holders, one.QueueLength)) : null,
+            {
+                var one = await client.Locks.GetAsync(name, stop);
+                return Row.Of(one, CellsOf(one.Name, one.Holders, one.QueueLength, one.LockDelayRemainingMs, one.LastOwner));
+            },
             (client, name, stop) =>
                 client
-                    .Locks.FollowAsync(name, stop)
+                    .Locks.WatchAsync(name, stop)
                     .Select(one =>
                         EventOf(
                             one,
@@ -39,15 +51,17 @@ internal sealed record ResourceKind(
                             one.Change?.FencingToken
                         )
                     )
-        ),
+        );
+
+    internal static ResourceKind Semaphores { get; } =
         new(
-            "semaphores",
-            ["semaphore", "free", "of", "held by", "waiting"],
+            "semaphore",
+            ["semaphore", "available", "limit", "held by", "waiting"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Semaphores.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Semaphores.FindAsync(name, stop) is { } one ? RowOf(one) : null,
+            async (client, name, stop) => await client.Semaphores.GetAsync(name, stop) is { } one ? RowOf(one) : null,
             (client, name, stop) =>
                 client
-                    .Semaphores.FollowAsync(name, stop)
+                    .Semaphores.WatchAsync(name, stop)
                     .Select(one =>
                         EventOf(
                             one,
@@ -55,102 +69,110 @@ internal sealed record ResourceKind(
                             one.Change?.FencingToken
                         )
                     )
-        ),
+        );
+
+    internal static ResourceKind Elections { get; } =
         new(
-            "elections",
-            ["election", "leader", "term", "left", "candidates"],
+            "election",
+            ["election", "leader", "term", "expires in", "candidates"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Elections.ListAsync(prefix, stop), isOneLevel, RowOf),
             async (client, name, stop) => RowOf(await client.Elections.GetAsync(name, stop)),
             (client, name, stop) =>
                 client
-                    .Elections.FollowAsync(name, stop)
+                    .Elections.WatchAsync(name, stop)
                     .Select(one => EventOf(one, one.Change?.Candidate ?? one.State?.Leader?.Candidate, one.Change?.Term))
-        ),
+        );
+
+    internal static ResourceKind Groups { get; } =
         new(
-            "groups",
+            "group",
             ["group", "members", "generation"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Groups.ListAsync(prefix, stop), isOneLevel, RowOf),
             async (client, name, stop) => RowOf(await client.Groups.GetAsync(name, stop)),
             (client, name, stop) =>
                 client
-                    .Groups.FollowAsync(name, stop)
+                    .Groups.WatchAsync(name, stop)
                     .Select(one => EventOf(one, one.Change?.Member ?? Names(one.State?.Members.Select(member => member.Member)), null))
-        ),
+        );
+
+    internal static ResourceKind Barriers { get; } =
         new(
-            "barriers",
-            ["barrier", "there", "of", "who"],
+            "barrier",
+            ["barrier", "arrived", "parties", "participants"],
             (client, prefix, isOneLevel, stop) =>
                 RowsOf(client.Barriers.ListAsync(prefix, stop), isOneLevel, one =>
                     Row.Of(one, CellsOf(one.Name, one.Parties, one.Arrived))
                 ),
             async (client, name, stop) =>
-                await client.Barriers.GetAsync(name, stop) is var one
-                    ? Row.Of(one, CellsOf(one.Name, one.Parties, [.. one.Participants.Select(who => who.Participant)]))
-                    : null,
+            {
+                var one = await client.Barriers.GetAsync(name, stop);
+                return Row.Of(one, CellsOf(one.Name, one.Parties, [.. one.Participants.Select(who => who.Participant)]));
+            },
             (client, name, stop) =>
                 client
-                    .Barriers.FollowAsync(name, stop)
+                    .Barriers.WatchAsync(name, stop)
                     .Select(one =>
                         EventOf(one, one.Change?.Participant ?? Names(one.State?.Participants.Select(who => who.Participant)), null)
                     )
-        ),
+        );
+
+    internal static ResourceKind Queues { get; } =
         new(
-            "queues",
+            "queue",
             ["queue", "ready", "delayed", "leased", "dead", "oldest"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Queues.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Queues.FindAsync(name, stop) is { } one ? RowOf(one) : null
-        ),
+            async (client, name, stop) => await client.Queues.GetAsync(name, stop) is { } one ? RowOf(one) : null
+        );
+
+    internal static ResourceKind Schedules { get; } =
         new(
-            "schedules",
-            ScheduleColumns,
+            "schedule",
+            ["schedule", "queue", "recurrence", "next run", "last run"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Schedules.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Schedules.FindAsync(name, stop) is { } one ? RowOf(one) : null
-        ),
+            async (client, name, stop) => await client.Schedules.GetAsync(name, stop) is { } one ? RowOf(one) : null
+        );
+
+    internal static ResourceKind Counters { get; } =
         new(
-            "counters",
-            ["counter", "value", "changed"],
+            "counter",
+            ["counter", "value", "modified"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Counters.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Counters.FindAsync(name, stop) is { } one ? RowOf(one) : null
-        ),
+            async (client, name, stop) => await client.Counters.GetAsync(name, stop) is { } one ? RowOf(one) : null
+        );
+
+    internal static ResourceKind RateLimits { get; } =
         new(
-            "rate-limits",
-            ["rate limit", "left", "of", "full in"],
+            "rate-limit",
+            ["rate limit", "remaining", "burst", "full in"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.RateLimits.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.RateLimits.FindAsync(name, stop) is { } one ? RowOf(one) : null
-        ),
+            async (client, name, stop) => await client.RateLimits.GetAsync(name, stop) is { } one ? RowOf(one) : null
+        );
+
+    internal static ResourceKind Config { get; } =
         new(
             "config",
-            ["key", "version", "bytes", "type", "changed", "by"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Configuration.ListAsync(prefix, cancellation: stop), isOneLevel, RowOf),
+            ["key", "version", "bytes", "type", "modified", "by"],
+            (client, prefix, isOneLevel, stop) =>
+                RowsOf(client.Configuration.ListAsync(prefix, cancellationToken: stop), isOneLevel, RowOf),
             async (client, name, stop) =>
-                await client.Configuration.ListAsync(name, cancellation: stop).FirstOrDefaultAsync(one => one.Key == name, stop) is { } one
+                await client.Configuration.ListAsync(name, cancellationToken: stop).FirstOrDefaultAsync(one => one.Key == name, stop)
+                    is { } one
                     ? RowOf(one)
                     : null
-        ),
-    ];
+        );
 
-    /// <summary>The columns of schedules.</summary>
-    internal static string[] ScheduleColumns => ["schedule", "queue", "when", "next", "last"];
+    internal static string[] VersionColumns => ["version", "bytes", "modified", "by", "comment"];
 
-    /// <summary>The columns of the versions of a key.</summary>
-    internal static string[] VersionColumns => ["version", "bytes", "changed", "by", "why"];
+    internal static string[] AuditColumns => ["time", "caller", "request", "resources", "result", "reason"];
 
-    /// <summary>The columns of the audit.</summary>
-    internal static string[] AuditColumns => ["at", "who", "did", "to", "status", "why"];
-
-    /// <summary>The columns of what happens.</summary>
-    internal static string[] EventColumns { get; } = ["event", "who", "token"];
-
-    /// <summary>A kind and a name, of <c>elections/scheduler</c>; what begins with no kind is a lock. Null if it is no name.</summary>
-    internal static (ResourceKind Kind, string Name)? Parse(string text)
+    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, int waiting, long? delayMs, string? lastOwner)
     {
-        string[] parts = text.Split('/', 2);
-        (ResourceKind Kind, string Name) meant =
-            parts is [_, var name] && All.FirstOrDefault(one => one.Name == parts[0]) is { } kind ? (kind, name) : (All[0], text);
-        return ResourceNames.IsValid(meant.Name) ? meant : null;
-    }
+        if (holders.Count == 0 && delayMs is not null)
+        {
+            return [name, lastOwner is null ? "(lock delay)" : $"(minimum hold of {lastOwner})", "", Time(delayMs), Number(waiting)];
+        }
 
-    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, int waiting) =>
+        return
         [
             name,
             Lines(holders.Select(one => one.Mode == LockMode.Shared ? $"{one.Owner} (shared)" : one.Owner)),
@@ -158,16 +180,19 @@ internal sealed record ResourceKind(
             Lines(holders.Select(one => Time(one.RemainingMs))),
             Number(waiting),
         ];
+    }
 
     private static string[] CellsOf(string barrier, long? parties, IReadOnlyList<string> arrived) =>
         [barrier, Number(arrived.Count), parties is { } wanted ? Number(wanted) : "", Lines(arrived)];
 
-    /// <summary>Names that go on below the level are one row.</summary>
+    /// <summary>With <c>--one-level</c>, all names below one prefix become a single row.</summary>
     private static IAsyncEnumerable<Row> RowsOf<T>(ResourceList<T> list, bool isOneLevel, Func<T, Row> rowOf)
         where T : class =>
         isOneLevel
             ? list.OneLevelAsync()
-                .Select(one => one.Item is { } item ? rowOf(item) : new Row($"{{\"prefix\":\"{one.Prefix}\"}}", [one.Prefix!]))
+                .Select(one =>
+                    one.Item is { } item ? rowOf(item) : new Row($"{{\"prefix\":\"{JsonEncodedText.Encode(one.Prefix!)}\"}}", [one.Prefix!])
+                )
             : list.Select(rowOf);
 
     private static Row RowOf(SemaphoreReply one) =>
@@ -202,7 +227,7 @@ internal sealed record ResourceKind(
             one.Name,
             one.Queue,
             one.Cron is null ? $"every {Time(one.EveryMs)}" : $"{one.Cron} {one.TimeZone}",
-            Moment(one.NextAt),
+            one.NextAt is { } next ? Moment(next) : one.State,
             one.LastAt is { } last ? Moment(last) : ""
         );
 
@@ -222,7 +247,7 @@ internal sealed record ResourceKind(
             Moment(one.At),
             one.Principal ?? one.Address,
             $"{one.Method} {one.Route}",
-            one.Resource ?? "",
+            string.Join(", ", one.Resources ?? []),
             one.Code ?? Number(one.Status),
             one.Reason ?? ""
         );

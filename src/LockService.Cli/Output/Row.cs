@@ -4,14 +4,18 @@ using Spectre.Console;
 
 namespace LockService.Cli.Output;
 
-/// <summary>One thing as programs and as people read it.</summary>
-/// <param name="Json">All of it.</param>
-/// <param name="Cells">What fits into a line of a table.</param>
+/// <summary>One item of output, in both formats.</summary>
+/// <param name="Json">The complete item, for <c>--json</c>.</param>
+/// <param name="Cells">The table cells.</param>
 internal sealed record Row(string Json, string[] Cells)
 {
-    internal static Row Of<T>(T item, params string[] cells) => new(JsonSerializer.Serialize(item, ContractJson.Of<T>()), cells);
+    internal static Row Of<T>(T item, params string[] cells) =>
+        new(SingleLine(JsonSerializer.Serialize(item, ContractJson.Of<T>())), cells);
 
-    /// <summary>A table for a screen that is drawn again and again.</summary>
+    /// <summary>Removes the line breaks of a JSON text. Message bodies keep their sender's formatting, and may contain some.</summary>
+    internal static string SingleLine(string json) => json.Replace('\r', ' ').Replace('\n', ' ');
+
+    /// <summary>Creates a table for the live view.</summary>
     internal static Table NewTable(IEnumerable<string> columns)
     {
         var table = new Table { Border = TableBorder.Simple };
@@ -23,12 +27,12 @@ internal sealed record Row(string Json, string[] Cells)
         return table;
     }
 
-    /// <summary>Adds it to a table. What others have chosen is text, never markup.</summary>
-    internal void AddTo(Table table) => table.AddRow(Cells.Select(cell => new Text(cell)));
+    /// <summary>Adds this row to a live table. Cells are plain text, never Spectre markup.</summary>
+    internal void AddTo(Table table) =>
+        table.AddRow(Cells.Select(cell => new Text(string.Join('\n', cell.Split('\n').Select(PlainTable.Printable)))));
 
-    /// <summary>Prints rows as they come for programs, and as a table for people.</summary>
-    /// <returns>How many there were.</returns>
-    internal static async Task<int> PrintAsync(IAsyncEnumerable<Row> rows, IEnumerable<string> columns, bool asJson)
+    /// <summary>Streams the rows as JSON lines, or collects them into a table.</summary>
+    internal static async Task PrintAsync(IAsyncEnumerable<Row> rows, IEnumerable<string> columns, bool asJson)
     {
         int count = 0;
         var table = new PlainTable(columns);
@@ -49,7 +53,5 @@ internal sealed record Row(string Json, string[] Cells)
         {
             Console.Write(table);
         }
-
-        return count;
     }
 }

@@ -2,25 +2,25 @@ using Medallion.Threading;
 
 namespace LockService.Client.Adapters;
 
-/// <summary>The four ways in which <c>DistributedLock</c> acquires, made of one.</summary>
-/// <param name="acquire">Waits for so long and returns null if it was in vain.</param>
+/// <summary>Implements the four acquire methods of the DistributedLock library with one function.</summary>
+/// <param name="acquire">Waits for the given time, and returns null if the resource is still taken.</param>
 internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire)
 {
-    internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellation) =>
-        Blocking(AcquireAsync(timeout, cancellation));
+    internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Blocking(AcquireAsync(timeout, cancellationToken));
 
-    internal IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellation) =>
-        Blocking(TryAcquireAsync(timeout, cancellation));
+    internal IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        Blocking(TryAcquireAsync(timeout, cancellationToken));
 
-    /// <exception cref="TimeoutException">It was not free in time.</exception>
-    internal ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellation)
+    /// <exception cref="TimeoutException">The resource was still taken when the timeout elapsed.</exception>
+    internal ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        ValueTask<IDistributedSynchronizationHandle?> attempt = TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellation);
+        ValueTask<IDistributedSynchronizationHandle?> attempt = TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
         return RequireAsync(attempt, timeout);
     }
 
-    /// <summary>The timeout is checked before there is a task, as callers of the library know it.</summary>
-    internal ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>Validates the timeout synchronously, as the library's own implementations do.</summary>
+    internal ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (timeout != Timeout.InfiniteTimeSpan)
         {
@@ -28,24 +28,26 @@ internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHan
             ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout.TotalMilliseconds, int.MaxValue, nameof(timeout));
         }
 
-        return WrapAsync(acquire, timeout, cancellation);
+        return WrapAsync(acquire, timeout, cancellationToken);
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(
         Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire,
         TimeSpan timeout,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        cancellation.ThrowIfCancellationRequested();
-        return await acquire(timeout, cancellation).ConfigureAwait(false) is { } handle ? new ServiceHandle(handle) : null;
+        cancellationToken.ThrowIfCancellationRequested();
+        return await acquire(timeout, cancellationToken).ConfigureAwait(false) is { } handle ? new ServiceHandle(handle) : null;
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
         ValueTask<IDistributedSynchronizationHandle?> attempt,
         TimeSpan? timeout
-    ) => await attempt.ConfigureAwait(false) ?? throw new TimeoutException($"It was not free within {timeout}.");
+    ) =>
+        await attempt.ConfigureAwait(false)
+        ?? throw new TimeoutException($"Timed out after {timeout} while waiting to acquire the lock or permit.");
 
-    /// <summary>For callers that cannot await. Nothing that is awaited needs the caller's thread.</summary>
+    /// <summary>Blocking cannot deadlock here, because no continuation needs the caller's synchronization context.</summary>
     private static T Blocking<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();
 }

@@ -4,12 +4,14 @@ using LockService.Contracts;
 
 namespace LockService.Client.Adapters;
 
-/// <summary>Names that the service can have.</summary>
+/// <summary>Maps arbitrary strings to valid resource names.</summary>
 internal static class SafeName
 {
     private const int Kept = 100;
 
-    /// <summary>The name itself if it can be one, and else as much of it as possible with a digest: different names stay different.</summary>
+    /// <summary>
+    /// Returns a valid name unchanged. Any other name becomes a sanitized prefix plus its SHA-256 hash, so that names stay distinct.
+    /// </summary>
     internal static string Of(string name)
     {
         ArgumentNullException.ThrowIfNull(name);

@@ -2,12 +2,12 @@ using Medallion.Threading;
 
 namespace LockService.Client.Adapters;
 
-/// <summary>A held lease as <c>DistributedLock</c> shows it.</summary>
+/// <summary>Adapts a lease to the DistributedLock library's handle.</summary>
 internal sealed class ServiceHandle(LeaseHandle lease) : IDistributedSynchronizationHandle
 {
     private volatile bool _disposed;
 
-    /// <summary>Whoever forgets a handle gives up with it what it holds: users of the library rely on that.</summary>
+    /// <summary>The library guarantees that a garbage-collected handle releases its lock.</summary>
     ~ServiceHandle() => lease.Abandon();
 
     public CancellationToken HandleLostToken

@@ -1,17 +1,18 @@
-using LockService.Contracts;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Semaphores;
 using Medallion.Threading;
 
 namespace LockService.Client.Adapters;
 
-/// <summary>A lock of the service as <c>DistributedLock</c> shows it.</summary>
+/// <summary>Adapts an exclusive lock to the DistributedLock library.</summary>
 internal sealed class ServiceLock(Locks locks, string name, TimeSpan ttl) : IDistributedLock
 {
     public string Name { get; } = SafeName.Of(name);
 
     private Attempt Exclusive =>
         new(
-            async (wait, cancellation) =>
-                await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait }, cancellation).ConfigureAwait(false)
+            async (wait, cancellationToken) =>
+                await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait }, cancellationToken).ConfigureAwait(false)
         );
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
@@ -31,7 +32,7 @@ internal sealed class ServiceLock(Locks locks, string name, TimeSpan ttl) : IDis
     ) => Exclusive.TryAcquireAsync(timeout, cancellationToken);
 }
 
-/// <summary>A lock that readers share, as <c>DistributedLock</c> shows it.</summary>
+/// <summary>Adapts a lock with shared and exclusive modes to the DistributedLock library.</summary>
 internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan ttl) : IDistributedReaderWriterLock
 {
     public string Name { get; } = SafeName.Of(name);
@@ -74,7 +75,7 @@ internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan
 
     private Attempt In(LockMode mode) =>
         new(
-            async (wait, cancellation) =>
+            async (wait, cancellationToken) =>
                 await locks
                     .TryAcquireAsync(
                         Name,
@@ -84,24 +85,24 @@ internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan
                             Wait = wait,
                             Mode = mode,
                         },
-                        cancellation
+                        cancellationToken
                     )
                     .ConfigureAwait(false)
         );
 }
 
-/// <summary>A semaphore as <c>DistributedLock</c> shows it: all its users give the same count.</summary>
+/// <summary>Adapts a semaphore to the DistributedLock library. All users of a semaphore must pass the same count.</summary>
 internal sealed class ServiceSemaphore(Semaphores semaphores, string name, int maxCount, TimeSpan ttl) : IDistributedSemaphore
 {
     public string Name { get; } = SafeName.Of(name);
 
     public int MaxCount { get; } =
-        maxCount > 0 ? maxCount : throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, "There must be one at least.");
+        maxCount > 0 ? maxCount : throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, "The count must be at least 1.");
 
-    /// <summary>The library's users may give more than the service can count, for no limit. So many never come.</summary>
+    /// <summary>Callers pass <c>int.MaxValue</c> to mean "unlimited", so the count is capped at the service's maximum.</summary>
     private Attempt One =>
         new(
-            async (wait, cancellation) =>
+            async (wait, cancellationToken) =>
                 await semaphores
                     .TryAcquireAsync(
                         Name,
@@ -111,7 +112,7 @@ internal sealed class ServiceSemaphore(Semaphores semaphores, string name, int m
                             Wait = wait,
                             Limit = (int)Math.Min(MaxCount, SetSemaphoreRequest.MaxLimit),
                         },
-                        cancellation
+                        cancellationToken
                     )
                     .ConfigureAwait(false)
         );

@@ -4,32 +4,35 @@ using LockService.Contracts;
 
 namespace LockService.Client.Calls;
 
-/// <summary>One request, which may be sent several times.</summary>
-/// <param name="Method">The method.</param>
-/// <param name="Path">Path and query, from <c>/v1</c> on.</param>
+/// <summary>A request, which may be sent in several attempts.</summary>
+/// <param name="Method">The HTTP method.</param>
+/// <param name="Path">The path and query, relative to the base URL and starting with a slash.</param>
 internal sealed record Call(HttpMethod Method, string Path)
 {
-    /// <summary>The body; null for none.</summary>
+    /// <summary>The request body; null for none.</summary>
     internal byte[]? Body { get; init; }
 
-    /// <summary>What the body is; null lets the service find out.</summary>
+    /// <summary>The body's media type; null lets the service detect it.</summary>
     internal string? ContentType { get; init; } = "application/json";
 
-    /// <summary>What makes repetitions of a change harmless. The same for all of them, and new for every call.</summary>
+    /// <summary>The idempotency key, which all attempts of this call share; null if the request is naturally idempotent.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>How long the service may hold the answer back.</summary>
+    /// <summary>The value of the <c>Idempotency-Retention</c> header in seconds, or null for the server's default.</summary>
+    internal string? Retention { get; init; }
+
+    /// <summary>How long the request may wait at the service before it gets a response.</summary>
     internal TimeSpan Wait { get; init; }
 
-    /// <summary>One more header, such as a condition.</summary>
+    /// <summary>An additional header, such as <c>If-Match</c>.</summary>
     internal (string Name, string Value)? Header { get; init; }
 
     internal static Call Get(string path, TimeSpan wait = default) => new(HttpMethod.Get, path) { Wait = wait };
 
-    /// <summary>A change, under a new key.</summary>
+    /// <summary>Creates a write with a new idempotency key.</summary>
     internal static Call Change(HttpMethod method, string path) => new(method, path) { Key = Guid.NewGuid().ToString("N") };
 
-    /// <summary>A command, under a new key.</summary>
+    /// <summary>Creates a POST with a JSON body and a new idempotency key.</summary>
     internal static Call Post<T>(string path, T body, TimeSpan wait = default) =>
         Change(HttpMethod.Post, path) with
         {
@@ -38,37 +41,42 @@ internal sealed record Call(HttpMethod Method, string Path)
         };
 
     /// <summary>
-    /// The same request with less time to wait. The body stays as it is, since the key stands for it; <c>Prefer</c> shortens what it says.
+    /// Returns the same request with a shorter wait. The body must not change under the same idempotency key, so the <c>Prefer</c> header
+    /// overrides its <c>waitMs</c>.
     /// </summary>
-    internal Call WaitingFor(TimeSpan left) =>
-        left == Wait
+    internal Call WithWait(TimeSpan wait) =>
+        wait == Wait
             ? this
             : this with
             {
-                Wait = left,
-                Header = ("Prefer", FormattableString.Invariant($"wait={Math.Ceiling(left.TotalSeconds)}")),
+                Wait = wait,
+                Header = ("Prefer", FormattableString.Invariant($"wait={Math.Ceiling(wait.TotalSeconds)}")),
             };
 
-    internal HttpRequestMessage ToRequest(Uri instance)
+    /// <param name="instance">The base URL.</param>
+    /// <param name="onProgress">Called when sending begins, and after each chunk of the body.</param>
+    internal HttpRequestMessage ToRequest(Uri instance, Action onProgress)
     {
-        var request = new HttpRequestMessage(Method, new Uri(instance, Path));
-        if (Body is not null)
+        var request = new HttpRequestMessage(Method, Instances.Resolve(instance, Path));
+        if (Method != HttpMethod.Get)
         {
-            request.Content = new ByteArrayContent(Body);
-            if (ContentType is not null)
+            // A write always has content, even if it is empty. HttpClient silently resends a request without content when its
+            // connection breaks, and then reports only the result of the last copy.
+            request.Content = new ProgressContent(Body ?? [], onProgress);
+            if (Body is not null && ContentType is not null)
             {
                 request.Content.Headers.TryAddWithoutValidation("Content-Type", ContentType);
             }
-        }
-        else if (Method != HttpMethod.Get)
-        {
-            // HttpClient sends a request without content again when its connection ends, and tells only what became of the last copy.
-            request.Content = new ByteArrayContent([]);
         }
 
         if (Key is not null)
         {
             request.Headers.Add("Idempotency-Key", Key);
+        }
+
+        if (Retention is not null)
+        {
+            request.Headers.Add("Idempotency-Retention", Retention);
         }
 
         if (Header is var (name, value))
@@ -80,19 +88,22 @@ internal sealed record Call(HttpMethod Method, string Path)
     }
 }
 
-/// <summary>What callers choose, in addresses.</summary>
+/// <summary>Builds URL paths from caller-supplied names.</summary>
 internal static class ResourcePath
 {
-    /// <summary>The path of a resource.</summary>
-    /// <exception cref="ArgumentException">No resource can have that name.</exception>
-    internal static string Of(string kind, string name) =>
-        ResourceNames.IsValid(name)
-            ? $"/v1/{kind}/{Uri.EscapeDataString(name)}"
-            : throw new ArgumentException($"The name '{name}' {ResourceNames.Rule}", nameof(name));
+    /// <summary>Returns the escaped path of a resource.</summary>
+    /// <exception cref="ArgumentException">The name is not a valid resource name.</exception>
+    internal static string Of(string kind, string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return ResourceNames.FindError(name) is { } error
+            ? throw new ArgumentException($"The name {error}", nameof(name))
+            : $"/v1/{kind}/{Uri.EscapeDataString(name)}";
+    }
 
-    /// <summary>Adds a query.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="values">Names, and values as they are, which are escaped here; null for one that is left out.</param>
+    /// <summary>Appends query parameters.</summary>
+    /// <param name="path">The path, which may already have a query.</param>
+    /// <param name="values">Names and unescaped values. Parameters with a null value are omitted.</param>
     internal static string WithQuery(string path, params ReadOnlySpan<(string Name, string? Value)> values)
     {
         var query = new StringBuilder(path);

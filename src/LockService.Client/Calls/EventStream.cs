@@ -5,21 +5,24 @@ using LockService.Contracts;
 
 namespace LockService.Client.Calls;
 
-/// <summary>Follows events over all interruptions. Where some may be missing the service tells the whole state, as <c>resync</c>.</summary>
+/// <summary>
+/// Reads server-sent events and reconnects after any interruption. If events may have been missed, the service sends the full state as a
+/// <c>resync</c> event.
+/// </summary>
 internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_reconnectDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Ends only with an exception.</summary>
-    /// <exception cref="LockServiceException">The service refuses it.</exception>
-    internal async IAsyncEnumerable<ServiceEvent<TState, TChange>> FollowAsync<TState, TChange>(
+    /// <summary>Streams typed events until cancelled.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request.</exception>
+    internal async IAsyncEnumerable<ServiceEvent<TState, TChange>> WatchAsync<TState, TChange>(
         string path,
-        [EnumeratorCancellation] CancellationToken cancellation
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
         where TState : class
         where TChange : class
     {
-        await foreach (SseItem<byte[]> one in FollowAsync(path, cancellation).ConfigureAwait(false))
+        await foreach (SseItem<byte[]> one in WatchAsync(path, cancellationToken).ConfigureAwait(false))
         {
             yield return one.EventType == "resync"
                 ? new(one.EventType, JsonSerializer.Deserialize(one.Data, ContractJson.Of<TState>()), null)
@@ -27,21 +30,23 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
         }
     }
 
-    internal async IAsyncEnumerable<SseItem<byte[]>> FollowAsync(string path, [EnumeratorCancellation] CancellationToken cancellation)
+    internal async IAsyncEnumerable<SseItem<byte[]>> WatchAsync(string path, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         string? last = null;
         while (true)
         {
-            using (HttpResponseMessage? response = await calls.OpenStreamAsync(path, last, cancellation).ConfigureAwait(false))
+            using (HttpResponseMessage? response = await calls.OpenStreamAsync(path, last, cancellationToken).ConfigureAwait(false))
             {
                 if (response is not null)
                 {
-                    Stream body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
+                    Stream body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
                     SseParser<byte[]> parser = SseParser.Create(body, static (_, data) => data.ToArray());
-                    IAsyncEnumerator<SseItem<byte[]>> events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
+                    IAsyncEnumerator<SseItem<byte[]>> events = parser
+                        .EnumerateAsync(cancellationToken)
+                        .GetAsyncEnumerator(cancellationToken);
                     await using (events.ConfigureAwait(false))
                     {
-                        while (await HasNextAsync(events, cancellation).ConfigureAwait(false))
+                        while (await HasNextAsync(events, cancellationToken).ConfigureAwait(false))
                         {
                             last = parser.LastEventId;
                             yield return events.Current;
@@ -50,19 +55,19 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
                 }
             }
 
-            await Task.Delay(s_pause, clock, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_reconnectDelay, clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static async Task<bool> HasNextAsync(IAsyncEnumerator<SseItem<byte[]>> events, CancellationToken cancellation)
+    private static async Task<bool> HasNextAsync(IAsyncEnumerator<SseItem<byte[]>> events, CancellationToken cancellationToken)
     {
         try
         {
             return await events.MoveNextAsync().ConfigureAwait(false);
         }
-        catch (Exception e) when (ServiceCaller.IsSilence(e) && !cancellation.IsCancellationRequested)
+        catch (Exception e) when (ServiceCaller.IsNetworkFailure(e) && !cancellationToken.IsCancellationRequested)
         {
-            // The connection broke: the next one goes on where this one was.
+            // The connection broke. The next one resumes from the last event id.
             return false;
         }
     }

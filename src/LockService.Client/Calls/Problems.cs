@@ -1,9 +1,17 @@
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Contracts.Barriers;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Fences;
+using LockService.Contracts.Groups;
+using LockService.Contracts.Locks;
+using LockService.Contracts.RateLimits;
+using LockService.Contracts.Semaphores;
 
 namespace LockService.Client.Calls;
 
-/// <summary>Problems as the service tells them, each with the members that only its kind has.</summary>
+/// <summary>Parses problem JSON into the subtype of <see cref="Problem"/> that its error code selects.</summary>
 internal static class Problems
 {
     private static readonly Dictionary<string, Type> s_kinds = new()

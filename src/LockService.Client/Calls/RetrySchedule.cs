@@ -1,43 +1,70 @@
+using System.Globalization;
+
 namespace LockService.Client.Calls;
 
-/// <summary>
-/// When a call whose first try was in vain is tried again, and for how long. There is one deadline for all tries: the client's retry timeout, beside the time for which the
-/// service may hold the answer back. That time counts once, however many tries it is spread over, so that silence cannot move the deadline for ever.
-/// </summary>
+/// <summary>The backoff and the deadline for the retries of one call.</summary>
+/// <remarks>
+/// A call is retried for the retry timeout, not counting the time that its attempts spent waiting at the service (at most the call's
+/// wait in total). A call with a long wait is also retried until that wait has elapsed, so an outage does not end it early.
+/// </remarks>
 /// <param name="clock">The clock.</param>
-/// <param name="sentAt">When the first try was sent.</param>
-/// <param name="wait">How long the service may hold the answer back.</param>
-/// <param name="retryTimeout">How long the client goes on beside that.</param>
+/// <param name="sentAt">When the first attempt was sent.</param>
+/// <param name="wait">How long the call may wait at the service, for example in a lock's queue.</param>
+/// <param name="retryTimeout"><see cref="LockServiceOptions.RetryTimeout"/>.</param>
 internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wait, TimeSpan retryTimeout)
 {
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(1);
 
-    private TimeSpan _pause = TimeSpan.FromMilliseconds(50);
-    private TimeSpan _allowed = retryTimeout;
+    /// <summary>How long after the deadline the last attempt may still be sent, and how long it may then take to arrive.</summary>
+    private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(5);
 
-    /// <summary>What is left of the time to wait.</summary>
-    internal TimeSpan Wait { get; private set; } = wait;
+    /// <summary>Every server accepts a retention in this range. Its default is at least the upper end.</summary>
+    private static readonly (int Min, int Max) s_retentionSeconds = (30, 600);
 
-    /// <summary>How long the next try may take, beside the time to wait.</summary>
-    internal TimeSpan Left => _allowed - clock.GetElapsedTime(sentAt) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan _backoff = TimeSpan.FromMilliseconds(50);
+    private TimeSpan _waitedAtService;
 
-    /// <summary>How long to pause before the next try: for as long as the service wants it, or each time twice as long.</summary>
-    /// <param name="vain">What became of the latest try.</param>
-    /// <param name="isOtherLeft">Whether the next try is at an instance that was not asked yet, and need not wait for the time that the latest one told.</param>
-    /// <returns>Null if another try would come too late.</returns>
-    internal TimeSpan? PauseAfter(Answer vain, bool isOtherLeft)
+    /// <summary>The part of the call's wait that has not elapsed yet.</summary>
+    internal TimeSpan RemainingWait => Durations.Max(wait - Elapsed, TimeSpan.Zero);
+
+    /// <summary>The time until the deadline.</summary>
+    internal TimeSpan Remaining => Durations.Max(Deadline - Elapsed, TimeSpan.Zero);
+
+    /// <summary>
+    /// Whether the process was suspended past the deadline. The service may have dropped the idempotency record by now, so a retry could be
+    /// applied a second time.
+    /// </summary>
+    internal bool IsOverdue => Elapsed > Deadline + s_margin;
+
+    private TimeSpan Elapsed => clock.GetElapsedTime(sentAt);
+
+    private TimeSpan Deadline => Durations.Max(wait, retryTimeout + _waitedAtService);
+
+    /// <summary>The <c>Idempotency-Retention</c> that outlasts the last attempt of a call; null if only the server's default can.</summary>
+    /// <param name="duration">The retry timeout plus the call's wait.</param>
+    internal static string? RetentionFor(TimeSpan duration)
     {
-        TimeSpan took = clock.GetElapsedTime(vain.SentAt);
-        TimeSpan waited = took < Wait ? took : Wait;
-        (Wait, _allowed) = (Wait - waited, _allowed + waited);
+        double seconds = Math.Max(s_retentionSeconds.Min, Math.Ceiling((duration + (2 * s_margin)).TotalSeconds));
+        return seconds <= s_retentionSeconds.Max ? seconds.ToString(CultureInfo.InvariantCulture) : null;
+    }
 
-        // Whoever was told the same at the same moment must not come back at the same moment.
-        double chance = Random.Shared.NextDouble();
-        TimeSpan pause =
-            vain.Problem!.RetryAfterMs is { } told && !isOtherLeft
-                ? TimeSpan.FromMilliseconds(told) * (1 + (chance / 4))
-                : _pause * ((1 + chance) / 2);
-        _pause = 2 * _pause < s_longestPause ? 2 * _pause : s_longestPause;
-        return pause < Left ? pause : null;
+    /// <summary>Returns the delay before the next attempt: the service's <c>Retry-After</c>, or exponential backoff.</summary>
+    /// <param name="failed">The result of the latest attempt.</param>
+    /// <param name="hasUntriedInstance">Whether the next attempt goes to another instance, to which <c>Retry-After</c> does not apply.</param>
+    /// <returns>Null if the next attempt would start after the deadline.</returns>
+    internal TimeSpan? DelayAfter(CallResult failed, bool hasUntriedInstance)
+    {
+        _waitedAtService = Durations.Min(wait, _waitedAtService + clock.GetElapsedTime(failed.SentAt));
+
+        // Jitter keeps clients that failed together from retrying together.
+        double jitter = Random.Shared.NextDouble();
+        TimeSpan delay = _backoff * ((1 + jitter) / 2);
+        if (failed.Problem!.RetryAfterMs is { } retryAfterMs && !hasUntriedInstance)
+        {
+            delay = Durations.Max(delay, TimeSpan.FromMilliseconds(retryAfterMs) * (1 + (jitter / 4)));
+        }
+
+        _backoff = Durations.Min(2 * _backoff, s_maxBackoff);
+        return delay < Remaining ? delay : null;
     }
 }

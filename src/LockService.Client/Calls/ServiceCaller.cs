@@ -8,13 +8,26 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Client.Calls;
 
 /// <summary>
-/// Sends requests, and sends them again under their keys while the service is away, for up to <see cref="LockServiceOptions.RetryTimeout"/>. A few at a time have
-/// connections of their own; many share one.
+/// Sends requests, retries transient failures with the same idempotency key, and fails over between instances. Under load it multiplexes
+/// requests over a WebSocket (<see cref="SharedConnection"/>). Thread-safe.
 /// </summary>
 internal sealed partial class ServiceCaller : IDisposable
 {
-    /// <summary>The service answers within 3 s, and after that it is worth a new connection: perhaps to another instance.</summary>
-    private static readonly TimeSpan s_answerTime = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// How long an attempt may be inactive, in addition to its wait. The service responds within 3 s, so after this time a new connection,
+    /// possibly to another instance, is more likely to succeed.
+    /// </summary>
+    internal static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// The upload of a larger body can take any time on a slow link, so the client cannot tell when its last retry will arrive. Such a call
+    /// asks for the server's default idempotency retention.
+    /// </summary>
+    private const int LargeBodyBytes = 256 * 1024;
+
+    private static readonly TimeSpan s_maxWaitPerRequest = TimeSpan.FromMilliseconds(LeaseLimits.MaxWaitMs);
+    private static readonly TimeSpan s_minRestartDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_warningInterval = TimeSpan.FromSeconds(30);
 
     private readonly HttpClient _http;
     private readonly Instances _instances;
@@ -22,14 +35,13 @@ internal sealed partial class ServiceCaller : IDisposable
     private readonly TimeSpan _retryTimeout;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
-    private readonly SettledChanges _settled;
-    private int _underWay;
-    private volatile bool _isInTrouble;
+    private int _inFlight;
+    private long _warnedAt;
 
     internal ServiceCaller(LockServiceOptions options, TimeProvider clock, ILogger logger)
     {
         (_retryTimeout, _clock, _logger) = (options.RetryTimeout, clock, logger);
-        _http = new HttpClient(options.Handler ?? NewHandler(), disposeHandler: options.Handler is null)
+        _http = new HttpClient(options.Handler ?? DefaultHandler.Create(), disposeHandler: options.Handler is null)
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
@@ -39,112 +51,178 @@ internal sealed partial class ServiceCaller : IDisposable
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", key);
         }
 
-        _settled = new SettledChanges(call => SendOnceAsync(call, CancellationToken.None));
         _shared = options.SharesConnection ? new SharedConnection(_http, _instances, clock) : null;
     }
 
-    /// <summary>Sends a request until there is an answer that another attempt would not change, or the call's deadline has come (<see cref="RetrySchedule"/>).</summary>
-    /// <exception cref="OperationCanceledException">The caller gave up. Whether there was an effect is not known.</exception>
-    internal async Task<Answer> SendAsync(Call call, CancellationToken cancellation)
+    /// <summary>Sends a request and retries transient failures until the deadline of its <see cref="RetrySchedule"/>.</summary>
+    /// <exception cref="OperationCanceledException">The caller cancelled. The request may have been applied.</exception>
+    internal async Task<CallResult> SendAsync(Call call, CancellationToken cancellationToken)
     {
-        Answer answer = await SendAmongOthersAsync(call, _retryTimeout, cancellation).ConfigureAwait(false);
-        if (answer.Record is { } record)
+        if (call.Key is not null && call.Body is not { Length: > LargeBodyBytes })
         {
-            _settled.Add(record);
+            call = call with { Retention = RetrySchedule.RetentionFor(_retryTimeout + call.Wait) };
         }
 
-        if (answer.IsPassing)
-        {
-            return await RepeatAsync(call, answer, cancellation).ConfigureAwait(false);
-        }
-
-        _isInTrouble = false;
-        return answer;
+        CallResult result = await SendAttemptAsync(call, _retryTimeout, cancellationToken).ConfigureAwait(false);
+        return result.IsTransient ? await RetryAsync(call, result, cancellationToken).ConfigureAwait(false) : result;
     }
 
-    /// <summary>Sends a request once, on a connection that it has for itself. So renewals never wait behind other requests.</summary>
-    /// <exception cref="OperationCanceledException">The caller gave up. Whether there was an effect is not known.</exception>
-    internal Task<Answer> SendOnceAsync(Call call, CancellationToken cancellation) =>
-        SendOnceAsync(call, socket: null, s_answerTime, cancellation);
+    /// <summary>
+    /// Sends a request and retries transient failures until the caller cancels. The retries can outlast the idempotency record, so the
+    /// request must be harmless to apply twice.
+    /// </summary>
+    internal async Task<CallResult> SendUntilCancelledAsync(Call call, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            CallResult result = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+            if (!result.IsTransient)
+            {
+                return result;
+            }
 
-    /// <summary>Has the next requests go to another instance, if there is one.</summary>
-    internal void TryNextInstance() => _instances.Leave(_instances.Current);
+            WarnOfRetry(result.Problem!, "until cancelled");
+            await Task.Delay(RestartDelay(result), _clock, cancellationToken).ConfigureAwait(false);
+        }
+    }
 
-    /// <summary>Reads something that is always there.</summary>
-    /// <exception cref="LockServiceException">The service refuses it, or is away.</exception>
-    internal async Task<T> ReadAsync<T>(string path, CancellationToken cancellation, TimeSpan wait = default) =>
-        (await SendAsync(Call.Get(path, wait), cancellation).ConfigureAwait(false)).Read<T>();
+    /// <summary>
+    /// Waits at the service for any length of time. A wait beyond the service's limit of ten minutes becomes a series of requests.
+    /// Transient failures are retried until the wait has elapsed.
+    /// </summary>
+    /// <param name="wait">The total time to wait, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="createCall">Creates the request for a part of that time.</param>
+    /// <param name="isTimeout">Whether a result means that the wait of that request elapsed without success.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    internal async Task<CallResult> WaitAsync(
+        TimeSpan wait,
+        Func<TimeSpan, Call> createCall,
+        Func<CallResult, bool> isTimeout,
+        CancellationToken cancellationToken
+    )
+    {
+        if (wait == Timeout.InfiniteTimeSpan)
+        {
+            wait = TimeSpan.MaxValue;
+        }
 
-    /// <summary>Reads something that may not exist.</summary>
-    /// <returns>Null if it does not.</returns>
-    /// <exception cref="LockServiceException">The service refuses it, or is away.</exception>
-    internal async Task<T?> FindAsync<T>(string path, CancellationToken cancellation)
+        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        long start = _clock.GetTimestamp();
+        TimeSpan remaining = wait;
+        Call? unsettled = null;
+        while (true)
+        {
+            // A call whose outcome is unknown keeps its idempotency key, so that a grant whose response was lost is still received.
+            Call call =
+                unsettled is not null && unsettled.Wait <= remaining
+                    ? unsettled
+                    : createCall(Durations.Min(remaining, s_maxWaitPerRequest));
+            CallResult result = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+            unsettled = result.IsTransient ? call : null;
+            if (result.IsTransient && RestartDelay(result) < wait - _clock.GetElapsedTime(start))
+            {
+                WarnOfRetry(result.Problem!, "until the wait ends");
+                await Task.Delay(RestartDelay(result), _clock, cancellationToken).ConfigureAwait(false);
+            }
+            else if (result.IsTransient || remaining <= call.Wait || !isTimeout(result))
+            {
+                return result;
+            }
+
+            remaining = Durations.Max(wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
+        }
+    }
+
+    /// <summary>Sends one attempt over plain HTTP, so that it is never queued behind other requests. Renewals use this.</summary>
+    /// <exception cref="OperationCanceledException">The caller cancelled. The request may have been applied.</exception>
+    internal Task<CallResult> SendOnceAsync(Call call, CancellationToken cancellationToken) =>
+        SendOnceAsync(call, socket: null, AttemptTimeout, cancellationToken);
+
+    /// <summary>Sends the following requests to the next instance, if there is one.</summary>
+    internal void TryNextInstance() => _instances.FailOver(_instances.Current);
+
+    /// <summary>Sends a request and parses its response.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    internal async Task<T> SendAsync<T>(Call call, CancellationToken cancellationToken) =>
+        (await SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<T>();
+
+    /// <summary>Reads a resource that always exists.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    internal Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) => SendAsync<T>(Call.Get(path), cancellationToken);
+
+    /// <summary>Reads a resource, or returns null if it does not exist.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    internal async Task<T?> ReadOrNullAsync<T>(string path, CancellationToken cancellationToken)
         where T : class
     {
-        Answer answer = await SendAsync(Call.Get(path), cancellation).ConfigureAwait(false);
-        return answer.IsUnless(ErrorCodes.NotFound) ? answer.Read<T>() : null;
+        CallResult result = await SendAsync(Call.Get(path), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.NotFound) ? result.Read<T>() : null;
     }
 
-    /// <summary>Removes something.</summary>
-    /// <returns>False if there was nothing.</returns>
-    /// <exception cref="LockServiceException">The service refuses it, or is away.</exception>
-    internal async Task<bool> RemoveAsync(string path, CancellationToken cancellation) =>
-        (await SendAsync(Call.Change(HttpMethod.Delete, path), cancellation).ConfigureAwait(false)).IsUnless(ErrorCodes.NotFound);
+    /// <summary>Deletes a resource, or returns false if it does not exist.</summary>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    internal async Task<bool> RemoveAsync(string path, CancellationToken cancellationToken)
+    {
+        CallResult result = await SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.NotFound);
+    }
 
-    /// <summary>Opens a stream of events.</summary>
-    /// <returns>Null if that is worth another attempt.</returns>
-    /// <exception cref="LockServiceException">The service refuses it.</exception>
-    internal async Task<HttpResponseMessage?> OpenStreamAsync(string path, string? lastEventId, CancellationToken cancellation)
+    /// <summary>Opens a stream of server-sent events.</summary>
+    /// <returns>Null after a transient failure, once its <c>Retry-After</c> has elapsed.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request.</exception>
+    internal async Task<HttpResponseMessage?> OpenStreamAsync(string path, string? lastEventId, CancellationToken cancellationToken)
     {
         Uri instance = _instances.Current;
-        using HttpRequestMessage request = Call.Get(path).ToRequest(instance);
+        using var request = new HttpRequestMessage(HttpMethod.Get, Instances.Resolve(instance, path));
         request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("text/event-stream"));
         if (!string.IsNullOrEmpty(lastEventId))
         {
             request.Headers.TryAddWithoutValidation("Last-Event-ID", lastEventId);
         }
 
+        Problem problem;
         try
         {
+            using var timeout = new InactivityTimeout(cancellationToken);
+            timeout.Restart(AttemptTimeout);
             HttpResponseMessage response = await _http
-                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation)
+                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
                 .ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
-                _isInTrouble = false;
                 return response;
             }
 
             using (response)
             {
-                Answer answer = await Answer.ReadAsync(response, 0, cancellation).ConfigureAwait(false);
-                return answer.IsPassing
-                    ? await LaterAsync(answer.Problem!).ConfigureAwait(false)
-                    : throw new LockServiceException(answer.Problem!);
+                problem = (await CallResult.ReadAsync(response, 0, timeout, AttemptTimeout).ConfigureAwait(false)).Problem!;
             }
         }
-        catch (Exception e) when (IsSilence(e) && !cancellation.IsCancellationRequested)
+        catch (Exception e) when (IsNetworkFailure(e))
         {
-            return await LaterAsync(Unreachable(instance, e)).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            problem = Unreachable(instance, e);
         }
 
-        async Task<HttpResponseMessage?> LaterAsync(Problem problem)
+        if (!LockServiceException.IsTransientProblem(problem))
         {
-            TellOnce(problem, "until it succeeds");
-            TimeSpan pause = _instances.Leave(instance) ? TimeSpan.Zero : TimeSpan.FromMilliseconds(problem.RetryAfterMs ?? 0);
-            await Task.Delay(pause, _clock, cancellation).ConfigureAwait(false);
-            return null;
+            throw new LockServiceException(problem);
         }
+
+        WarnOfRetry(problem, "until cancelled");
+        TimeSpan delay = _instances.FailOver(instance) ? TimeSpan.Zero : TimeSpan.FromMilliseconds(problem.RetryAfterMs ?? 0);
+        await Task.Delay(delay, _clock, cancellationToken).ConfigureAwait(false);
+        return null;
     }
 
-    /// <summary>A list that is read to its end, page by page.</summary>
+    /// <summary>Returns a list that fetches its pages while it is enumerated.</summary>
     internal ResourceList<TItem> ListAsync<TPage, TItem>(
         string path,
         string? prefix,
         Func<TPage, ListPage<TItem>> split,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
-        where TItem : class => new(delimiter => ReadPagesAsync(path, prefix, delimiter, split, cancellation));
+        where TItem : class => new(delimiter => ReadPagesAsync(path, prefix, delimiter, split, cancellationToken));
 
     public void Dispose()
     {
@@ -152,17 +230,17 @@ internal sealed partial class ServiceCaller : IDisposable
         _http.Dispose();
     }
 
-    /// <summary>Whether there was no answer. A connection that is reset as soon as it is made fails with the socket's own exception.</summary>
-    internal static bool IsSilence(Exception e) =>
+    /// <summary>Whether an exception means that no response arrived. A connection reset during connect throws a bare SocketException.</summary>
+    internal static bool IsNetworkFailure(Exception e) =>
         e is HttpRequestException or IOException or SocketException or OperationCanceledException;
 
-    /// <summary>Each page is a round trip, and as long as may be, unless the path has a query of its own.</summary>
+    /// <summary>Requests the largest page size, unless the path has a query of its own.</summary>
     private async IAsyncEnumerable<ListPage<TItem>> ReadPagesAsync<TPage, TItem>(
         string path,
         string? prefix,
         string? delimiter,
         Func<TPage, ListPage<TItem>> split,
-        [EnumeratorCancellation] CancellationToken cancellation
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         string? limit = path.Contains('?', StringComparison.Ordinal) ? null : "1000";
@@ -170,117 +248,146 @@ internal sealed partial class ServiceCaller : IDisposable
         do
         {
             string address = ResourcePath.WithQuery(path, ("prefix", prefix), ("delimiter", delimiter), ("after", next), ("limit", limit));
-            ListPage<TItem> page = split((await SendAsync(Call.Get(address), cancellation).ConfigureAwait(false)).Read<TPage>());
+            ListPage<TItem> page = split(await ReadAsync<TPage>(address, cancellationToken).ConfigureAwait(false));
             next = page.Next;
             yield return page;
         } while (next is not null);
     }
 
-    private async Task<Answer> RepeatAsync(Call call, Answer answer, CancellationToken cancellation)
+    private async Task<CallResult> RetryAsync(Call call, CallResult result, CancellationToken cancellationToken)
     {
-        var schedule = new RetrySchedule(_clock, answer.SentAt, call.Wait, _retryTimeout);
-        bool mayBeDone = answer.MayBeDone;
-        for (
-            int tries = 1;
-            answer.IsPassing && schedule.PauseAfter(answer, answer.IsInstanceAway && tries % _instances.Count != 0) is { } pause;
-            tries++
-        )
+        var schedule = new RetrySchedule(_clock, result.SentAt, call.Wait, _retryTimeout);
+        bool mayHaveBeenApplied = result.MayHaveBeenApplied;
+        for (int attempts = 1; result.IsTransient; attempts++)
         {
-            TellOnce(answer.Problem!, $"for {_retryTimeout.TotalSeconds:0} s");
-            await Task.Delay(pause, _clock, cancellation).ConfigureAwait(false);
-            answer = await SendAmongOthersAsync(call.WaitingFor(schedule.Wait), schedule.Left, cancellation).ConfigureAwait(false);
-            mayBeDone |= answer.MayBeDone;
+            bool hasUntriedInstance = result.IsInstanceUnavailable && attempts % _instances.Count != 0;
+            if (schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
+            {
+                break;
+            }
+
+            WarnOfRetry(result.Problem!, call.Wait >= _retryTimeout ? "until the wait ends" : $"for {_retryTimeout.TotalSeconds:0} s");
+            await Task.Delay(delay, _clock, cancellationToken).ConfigureAwait(false);
+            if (schedule.IsOverdue)
+            {
+                break;
+            }
+
+            result = await SendAttemptAsync(call.WithWait(schedule.RemainingWait), schedule.Remaining, cancellationToken)
+                .ConfigureAwait(false);
+            mayHaveBeenApplied |= result.MayHaveBeenApplied;
         }
 
-        return mayBeDone && answer.IsPassing && call.Key is not null ? answer with { Problem = OutcomeUnknown(answer.Problem!) } : answer;
+        bool isUnknown = mayHaveBeenApplied && result.IsTransient && call.Key is not null;
+        return isUnknown ? result with { Problem = OutcomeUnknown(result.Problem!) } : result;
     }
 
-    private async Task<Answer> SendAmongOthersAsync(Call call, TimeSpan retryTimeout, CancellationToken cancellation)
+    /// <summary>Sends one attempt, over the WebSocket if the load is high enough to have one.</summary>
+    private async Task<CallResult> SendAttemptAsync(Call call, TimeSpan untilDeadline, CancellationToken cancellationToken)
     {
-        int underWay = Interlocked.Increment(ref _underWay);
+        int inFlight = Interlocked.Increment(ref _inFlight);
         try
         {
-            ServiceSocket? socket = _shared?.Find(underWay);
-            TimeSpan answerTime = retryTimeout < s_answerTime ? retryTimeout : s_answerTime;
-            return await SendOnceAsync(call, socket is not null && SocketMessage.Takes(call) ? socket : null, answerTime, cancellation)
-                .ConfigureAwait(false);
+            ServiceSocket? socket = _shared?.Find(inFlight);
+            if (socket is not null && !SocketMessage.CanCarry(call))
+            {
+                socket = null;
+            }
+
+            return await SendOnceAsync(call, socket, Durations.Min(untilDeadline, AttemptTimeout), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
         }
     }
 
     /// <param name="call">The request.</param>
-    /// <param name="socket">Takes it; null for a connection of its own.</param>
-    /// <param name="answerTime">How long the answer may take, beside the time for which the service may hold it back.</param>
-    /// <param name="cancellation">Gives up.</param>
-    private async Task<Answer> SendOnceAsync(Call call, ServiceSocket? socket, TimeSpan answerTime, CancellationToken cancellation)
+    /// <param name="socket">The WebSocket to use; null for plain HTTP.</param>
+    /// <param name="maxIdleTime">How long the attempt may be inactive, in addition to the call's wait.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
+    private async Task<CallResult> SendOnceAsync(
+        Call call,
+        ServiceSocket? socket,
+        TimeSpan maxIdleTime,
+        CancellationToken cancellationToken
+    )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(call.Wait + answerTime + TransferTime(call.Body?.Length));
+        TimeSpan untilResponse = call.Wait + maxIdleTime + DrainTime(call.Body?.Length ?? 0);
+        using var timeout = new InactivityTimeout(cancellationToken);
+        timeout.Restart(untilResponse);
         Uri instance = socket?.Instance ?? _instances.Current;
         long sentAt = _clock.GetTimestamp();
-        Answer answer;
+        bool hasStartedSending = socket is not null;
+        CallResult result;
         try
         {
             if (socket is not null)
             {
-                answer = Answer.Of(await socket.AskAsync(call, limit.Token).ConfigureAwait(false), sentAt);
+                result = CallResult.Of(await socket.SendAsync(call, OnProgress, timeout.Token).ConfigureAwait(false), sentAt);
             }
             else
             {
-                using HttpRequestMessage request = call.ToRequest(instance);
+                using HttpRequestMessage request = call.ToRequest(instance, OnProgress);
                 using HttpResponseMessage response = await _http
-                    .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
+                    .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token)
                     .ConfigureAwait(false);
-                if (TransferTime(response.Content.Headers.ContentLength) is { Ticks: > 0 } longer)
-                {
-                    limit.CancelAfter(answerTime + longer);
-                }
-
-                answer = await Answer.ReadAsync(response, sentAt, limit.Token).ConfigureAwait(false);
+                hasStartedSending = true;
+                result = await CallResult.ReadAsync(response, sentAt, timeout, AttemptTimeout).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (IsSilence(e) && !cancellation.IsCancellationRequested)
+        catch (Exception e) when (IsNetworkFailure(e))
         {
-            bool wasSent =
-                e
-                is not (
-                    SocketException
-                    or HttpRequestException
-                    {
-                        HttpRequestError: HttpRequestError.ConnectionError
-                            or HttpRequestError.NameResolutionError
-                            or HttpRequestError.SecureConnectionError
-                    }
-                );
-            answer = new Answer(sentAt, Unreachable(instance, e), []) { WasCut = wasSent };
+            cancellationToken.ThrowIfCancellationRequested();
+            result = new CallResult(sentAt, Unreachable(instance, e), []) { WasInterrupted = hasStartedSending || !CanPrecedeSending(e) };
         }
 
-        // The next requests had better take another way, if there is one.
-        if (answer.IsInstanceAway && (_instances.Leave(instance) || answer.Problem!.Code == LockServiceException.Unreachable))
+        // Later requests go to another instance, or at least over a new connection.
+        if (result.IsInstanceUnavailable && (_instances.FailOver(instance) || result.Problem!.Code == LockServiceException.Unreachable))
         {
             socket?.Retire();
         }
 
-        return answer;
-    }
+        return result;
 
-    /// <summary>How long a large body may take on its way: a second for each MiB. Small ones need no time of their own.</summary>
-    private static TimeSpan TransferTime(long? bytes) => TimeSpan.FromSeconds((bytes ?? 0) / (1024 * 1024));
-
-    /// <summary>Says that calls have to be repeated, once until one succeeds.</summary>
-    private void TellOnce(Problem problem, string howLong)
-    {
-        if (!_isInTrouble)
+        void OnProgress()
         {
-            _isInTrouble = true;
-            Log.Repeats(_logger, problem.Detail, howLong);
+            hasStartedSending = true;
+            timeout.Restart(untilResponse);
         }
     }
 
-    /// <summary>The last try does not tell what became of earlier ones.</summary>
+    /// <summary>Whether a failure can occur while connecting: DNS, TCP, a proxy tunnel, the TLS handshake, or a timeout in any of them.</summary>
+    private static bool CanPrecedeSending(Exception e) =>
+        e is SocketException or OperationCanceledException
+        || (e as HttpRequestException)?.HttpRequestError
+            is HttpRequestError.ConnectionError
+                or HttpRequestError.NameResolutionError
+                or HttpRequestError.SecureConnectionError
+                or HttpRequestError.ProxyTunnelError;
+
+    /// <summary>
+    /// One extra second per MiB of request body. The client sees no progress while the last part of an upload drains from the socket
+    /// buffers and the service stores it.
+    /// </summary>
+    private static TimeSpan DrainTime(int bytes) => TimeSpan.FromSeconds(bytes / (1024 * 1024));
+
+    /// <summary>The delay before a call starts again after it has used up its retry deadline.</summary>
+    private static TimeSpan RestartDelay(CallResult failed) =>
+        Durations.Max(s_minRestartDelay, TimeSpan.FromMilliseconds(failed.Problem!.RetryAfterMs ?? 0));
+
+    /// <summary>Logs at most one warning every 30 s, however many calls are retrying.</summary>
+    private void WarnOfRetry(Problem problem, string howLong)
+    {
+        long last = Volatile.Read(ref _warnedAt);
+        bool isDue = last == 0 || _clock.GetElapsedTime(last) >= s_warningInterval;
+        if (isDue && Interlocked.CompareExchange(ref _warnedAt, _clock.GetTimestamp(), last) == last)
+        {
+            Log.Retrying(_logger, problem.Detail, howLong);
+        }
+    }
+
+    /// <summary>The result of the last attempt says nothing about an earlier attempt whose response was lost.</summary>
     private static Problem OutcomeUnknown(Problem last) =>
         last.Code == ErrorCodes.OutcomeUnknown
             ? last
@@ -288,51 +395,23 @@ internal sealed partial class ServiceCaller : IDisposable
             {
                 Status = (int)HttpStatusCode.GatewayTimeout,
                 Code = ErrorCodes.OutcomeUnknown,
-                Detail = $"{last.Detail} Nobody knows whether an earlier try was carried out.",
+                Detail = $"{last.Detail} An attempt may have reached the service, so the request may or may not have been applied.",
                 RetryAfterMs = last.RetryAfterMs,
             };
 
     private static Problem Unreachable(Uri instance, Exception failure)
     {
-        string why = failure is OperationCanceledException ? "it does not answer in time" : failure.GetBaseException().Message;
-        return new Problem { Code = LockServiceException.Unreachable, Detail = $"The service at {instance} cannot be reached: {why}." };
-    }
-
-    /// <summary>
-    /// Answers may be held back for minutes. So the connections say now and then that they are there: what lies between keeps them, and a peer that has gone is
-    /// noticed.
-    /// </summary>
-    internal static SocketsHttpHandler NewHandler() =>
-        new()
+        string reason = failure is OperationCanceledException ? "the request timed out" : failure.GetBaseException().Message.TrimEnd('.');
+        return new Problem
         {
-            ConnectTimeout = s_answerTime,
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            ConnectCallback = static async (context, cancellation) =>
-            {
-                var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-                try
-                {
-                    // First: .NET 8 on Unix does not connect to a name with a socket that has these options.
-                    await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
-                    socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
-                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-                    return new NetworkStream(socket, ownsSocket: true);
-                }
-                catch
-                {
-                    socket.Dispose();
-                    throw;
-                }
-            },
+            Code = LockServiceException.Unreachable,
+            Detail = $"The service at {Instances.Describe(instance)} cannot be reached: {reason}.",
         };
+    }
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Warning, "{Reason} Trying again {HowLong}.")]
-        internal static partial void Repeats(ILogger logger, string reason, string howLong);
+        [LoggerMessage(1, LogLevel.Warning, "{Reason} Retrying {HowLong}.")]
+        internal static partial void Retrying(ILogger logger, string reason, string howLong);
     }
 }

@@ -8,40 +8,44 @@ using System.Threading.Channels;
 namespace LockService.Client.Calls;
 
 /// <summary>
-/// One connection for many requests at a time. All that are ready while a message is on its way go along with the next one. If the connection breaks, nobody knows what
-/// became of the requests without an answer: they fail like those of any other connection.
+/// A WebSocket that multiplexes requests. Requests that queue up while a message is being sent are batched into the next message. If the
+/// connection breaks, pending requests fail with an unknown outcome, as they would over HTTP.
 /// </summary>
 internal sealed class ServiceSocket : IDisposable
 {
-    /// <summary>Fewer than the service takes of one connection, with room for those that are being cancelled.</summary>
+    /// <summary>Below the service's limit per connection, to leave capacity for requests that are being cancelled.</summary>
     private const int MaxRequests = 5_000;
 
-    /// <summary>A message takes no more requests once it is this long.</summary>
+    /// <summary>The size at which a batch is closed.</summary>
     private const int MessageBytes = 64 * 1024;
 
-    /// <summary>Far more than the service sends at a time.</summary>
-    private const int MaxAnswerBytes = 128 * 1024 * 1024;
+    /// <summary>A safety limit, far above the largest message that the service sends.</summary>
+    private const int MaxResponseBytes = 128 * 1024 * 1024;
 
     private const int BufferBytes = 16 * 1024;
 
-    /// <summary>A buffer that was larger is not used again.</summary>
+    /// <summary>A receive buffer that has grown beyond this size is replaced.</summary>
     private const int KeptBytes = 1024 * 1024;
 
-    /// <summary>How often a silent connection is asked whether it lives, and how long it may take to answer.</summary>
+    /// <summary>The interval between pings on an idle connection, and the timeout for each pong.</summary>
     private static readonly TimeSpan s_pingInterval = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan s_progressInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan s_openingTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>A connection that nobody has used for so long is closed.</summary>
+    /// <summary>The connection is closed after being unused for this long.</summary>
     private static readonly TimeSpan s_idleTime = TimeSpan.FromMinutes(1);
 
-    /// <summary>After so many of these times it is closed in any case: the next one may lead to another instance.</summary>
+    /// <summary>The maximum lifetime, in multiples of the idle time. Reconnecting lets a load balancer redistribute clients.</summary>
     private const int MaxAge = 5;
 
     private readonly ClientWebSocket _socket;
     private readonly TimeProvider _clock;
-    private readonly Channel<Question> _toSend = Channel.CreateUnbounded<Question>(new UnboundedChannelOptions { SingleReader = true });
-    private readonly ConcurrentDictionary<long, Question> _open = new();
+    private readonly Channel<PendingRequest> _toSend = Channel.CreateUnbounded<PendingRequest>(
+        new UnboundedChannelOptions { SingleReader = true }
+    );
+    private readonly ConcurrentDictionary<long, PendingRequest> _open = new();
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _retired = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _count;
@@ -50,22 +54,22 @@ internal sealed class ServiceSocket : IDisposable
     private ServiceSocket(ClientWebSocket socket, Uri instance, TimeProvider clock) =>
         (_socket, Instance, _clock) = (socket, instance, clock);
 
-    /// <summary>Who answers.</summary>
+    /// <summary>The instance at the other end.</summary>
     internal Uri Instance { get; }
 
-    /// <summary>Whether it takes another request.</summary>
-    internal bool HasRoom => !Retired.IsCompleted && Volatile.Read(ref _count) < MaxRequests;
+    /// <summary>Whether the connection accepts another request.</summary>
+    internal bool HasCapacity => !Retired.IsCompleted && Volatile.Read(ref _count) < MaxRequests;
 
-    /// <summary>Completes when it takes no requests any more. Those that it has are answered, and then it is closed.</summary>
+    /// <summary>Completes when the connection stops accepting requests. It closes after the pending responses have arrived.</summary>
     internal Task Retired => _retired.Task;
 
-    /// <summary>Opens a connection in the way in which the client sends its requests, with the same credentials.</summary>
-    /// <param name="http">Sends the client's requests.</param>
-    /// <param name="instance">Who is to answer.</param>
+    /// <summary>Opens a connection with the client's handler and credentials.</summary>
+    /// <param name="http">The client's HTTP client.</param>
+    /// <param name="instance">The instance's base URL.</param>
     /// <param name="clock">The clock.</param>
-    /// <param name="end">Closes the connection; its requests fail.</param>
-    /// <exception cref="WebSocketException">There is no service, or it has no sockets, or something on the way to it does not let them through.</exception>
-    /// <exception cref="OperationCanceledException">There was no answer in time.</exception>
+    /// <param name="end">Closes the connection and fails its pending requests.</param>
+    /// <exception cref="WebSocketException">The service is unreachable, or it or a proxy does not support WebSockets.</exception>
+    /// <exception cref="OperationCanceledException">The handshake timed out.</exception>
     internal static async Task<ServiceSocket> OpenAsync(HttpClient http, Uri instance, TimeProvider clock, CancellationToken end)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(end);
@@ -76,10 +80,10 @@ internal sealed class ServiceSocket : IDisposable
             socket.Options.AddSubProtocol("lockservice.v1");
             socket.Options.KeepAliveInterval = s_pingInterval;
 #if NET9_0_OR_GREATER
-            // Before, only requests notice that nobody answers.
+            // On .NET 8, a dead peer is detected only by request timeouts.
             socket.Options.KeepAliveTimeout = s_pingInterval;
 #endif
-            var address = new UriBuilder(new Uri(instance, "/v1/socket"));
+            var address = new UriBuilder(Instances.Resolve(instance, "/v1/socket"));
             address.Scheme = address.Scheme == Uri.UriSchemeHttps ? Uri.UriSchemeWss : Uri.UriSchemeWs;
             await socket.ConnectAsync(address.Uri, http, limit.Token).ConfigureAwait(false);
         }
@@ -94,54 +98,55 @@ internal sealed class ServiceSocket : IDisposable
         return opened;
     }
 
-    /// <summary>Sends a request, and waits for its answer.</summary>
-    /// <exception cref="IOException">The connection ended before the answer.</exception>
-    /// <exception cref="OperationCanceledException">It is cancelled.</exception>
-    internal async Task<SocketAnswer> AskAsync(Call call, CancellationToken cancellation)
+    /// <summary>Sends a request and waits for its response.</summary>
+    /// <exception cref="IOException">The connection closed before the response arrived.</exception>
+    /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
+    internal async Task<SocketResponse> SendAsync(Call call, Action onProgress, CancellationToken cancellationToken)
     {
-        var question = new Question(
+        var request = new PendingRequest(
             Interlocked.Increment(ref _last),
             call,
-            Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity ? activity.Id : null
+            Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity ? activity.Id : null,
+            onProgress
         );
         Interlocked.Increment(ref _count);
-        _open[question.Id] = question;
-        if (!_toSend.Writer.TryWrite(question))
+        _open[request.Id] = request;
+        if (!_toSend.Writer.TryWrite(request))
         {
-            Forget(question.Id);
+            Forget(request.Id);
             throw new IOException("The connection is closed.");
         }
 
         try
         {
-            return await question.Answer.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            return await request.Completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            if (Forget(question.Id) is not null)
+            if (Forget(request.Id) is not null)
             {
-                _toSend.Writer.TryWrite(question with { Call = null });
+                _toSend.Writer.TryWrite(request with { Call = null });
             }
 
             throw;
         }
     }
 
-    /// <summary>Takes no more requests, and closes the connection when there are no open ones.</summary>
+    /// <summary>Stops accepting requests, and closes the connection once none is pending.</summary>
     internal void Retire()
     {
         _retired.TrySetResult();
         EndIfIdle();
     }
 
-    /// <summary>Closes the connection at once; open requests fail.</summary>
+    /// <summary>Closes the connection immediately. Pending requests fail.</summary>
     public void Dispose() => _end.Cancel();
 
     private async Task RunAsync(CancellationToken end)
     {
         using CancellationTokenRegistration cut = end.UnsafeRegister(static socket => ((ServiceSocket)socket!).Dispose(), this);
-        Task sending = SendAsync();
-        Task receiving = ReceiveAsync();
+        Task sending = SendLoopAsync();
+        Task receiving = ReceiveLoopAsync();
         Task aging = AgeAsync();
         Task first = await Task.WhenAny(sending, receiving).ConfigureAwait(false);
         _retired.TrySetResult();
@@ -152,7 +157,9 @@ internal sealed class ServiceSocket : IDisposable
         foreach (long id in _open.Keys)
         {
             Forget(id)
-                ?.Answer.TrySetException(new IOException("The connection ended before the answer.", first.Exception?.GetBaseException()));
+                ?.Completion.TrySetException(
+                    new IOException("The connection closed before the response arrived.", first.Exception?.GetBaseException())
+                );
         }
     }
 
@@ -168,14 +175,14 @@ internal sealed class ServiceSocket : IDisposable
         Retire();
     }
 
-    private async Task SendAsync()
+    private async Task SendLoopAsync()
     {
         var message = new ArrayBufferWriter<byte>(BufferBytes);
         using var json = new Utf8JsonWriter(message);
         while (await _toSend.Reader.WaitToReadAsync(_end.Token).ConfigureAwait(false))
         {
             json.WriteStartArray();
-            while (json.BytesPending + json.BytesCommitted < MessageBytes && _toSend.Reader.TryRead(out Question? next))
+            while (json.BytesPending + json.BytesCommitted < MessageBytes && _toSend.Reader.TryRead(out PendingRequest? next))
             {
                 if (next.Call is null)
                 {
@@ -195,23 +202,38 @@ internal sealed class ServiceSocket : IDisposable
         }
     }
 
-    private async Task ReceiveAsync()
+    private async Task ReceiveLoopAsync()
     {
         var message = new ArrayBufferWriter<byte>(BufferBytes);
+        long progressAt = 0;
         while (true)
         {
             ValueWebSocketReceiveResult received = await _socket
                 .ReceiveAsync(message.GetMemory(BufferBytes), _end.Token)
                 .ConfigureAwait(false);
+            if (message.WrittenCount == 0)
+            {
+                progressAt = _clock.GetTimestamp();
+            }
+            else if (_clock.GetElapsedTime(progressAt) > s_progressInterval)
+            {
+                // A large message is arriving slowly. Every pending response is queued behind it, so none of them may time out.
+                progressAt = _clock.GetTimestamp();
+                foreach (PendingRequest pending in _open.Values)
+                {
+                    pending.OnProgress();
+                }
+            }
+
             message.Advance(received.Count);
-            if (received.MessageType == WebSocketMessageType.Close || message.WrittenCount > MaxAnswerBytes)
+            if (received.MessageType == WebSocketMessageType.Close || message.WrittenCount > MaxResponseBytes)
             {
                 return;
             }
 
             if (received.EndOfMessage)
             {
-                SocketMessage.ReadAnswers(message.WrittenSpan, answer => Forget(answer.Id)?.Answer.TrySetResult(answer));
+                SocketMessage.ReadResponses(message.WrittenSpan, response => Forget(response.Id)?.Completion.TrySetResult(response));
                 message.ResetWrittenCount();
                 if (message.Capacity > KeptBytes)
                 {
@@ -221,17 +243,17 @@ internal sealed class ServiceSocket : IDisposable
         }
     }
 
-    /// <returns>Null if it was answered or cancelled before.</returns>
-    private Question? Forget(long id)
+    /// <returns>Null if the request has already completed or been cancelled.</returns>
+    private PendingRequest? Forget(long id)
     {
-        if (!_open.TryRemove(id, out Question? question))
+        if (!_open.TryRemove(id, out PendingRequest? request))
         {
             return null;
         }
 
         Interlocked.Decrement(ref _count);
         EndIfIdle();
-        return question;
+        return request;
     }
 
     private void EndIfIdle()
@@ -242,9 +264,9 @@ internal sealed class ServiceSocket : IDisposable
         }
     }
 
-    /// <summary>A request, or that it is cancelled.</summary>
-    private sealed record Question(long Id, Call? Call, string? Trace)
+    /// <summary>A request to send. With a null <see cref="Call"/>, it is the cancellation of an earlier request.</summary>
+    private sealed record PendingRequest(long Id, Call? Call, string? Trace, Action OnProgress)
     {
-        internal TaskCompletionSource<SocketAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<SocketResponse> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

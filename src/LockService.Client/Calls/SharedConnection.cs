@@ -1,57 +1,59 @@
 namespace LockService.Client.Calls;
 
 /// <summary>
-/// The connection that requests share while there are many of them. It is opened in the background; until it is there, each has a connection of its own. An older service
-/// has none, and a proxy may refuse or cut it: whenever it did not last, twice as long passes before the next attempt.
+/// Opens a WebSocket in the background when the request rate is high. Until it is open, requests use plain HTTP. A proxy may reject or cut
+/// WebSockets, so the delay between attempts doubles whenever a connection fails early.
 /// </summary>
 internal sealed class SharedConnection(HttpClient http, Instances instances, TimeProvider clock) : IDisposable
 {
-    /// <summary>More requests than this at a time are many.</summary>
-    private const int Few = 16;
+    /// <summary>The load is high above this number of concurrent requests.</summary>
+    private const int MaxQuietInFlight = 16;
 
-    /// <summary>So are more than this in a second, however few there are at a time.</summary>
-    private const int FewInSecond = 100;
+    /// <summary>The load is also high above this number of requests per second.</summary>
+    private const int MaxQuietPerSecond = 100;
 
-    /// <summary>Answers come in bunches, so that for moments there are no requests under way although there are many.</summary>
-    private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The load still counts as high for this long, because responses arrive in batches and briefly leave nothing in flight.
+    /// </summary>
+    private static readonly TimeSpan s_coolDown = TimeSpan.FromSeconds(1);
 
-    /// <summary>A burst that is over by then is not worth a connection.</summary>
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
+    /// <summary>The initial delay, so that a short burst does not open a connection.</summary>
+    private static readonly TimeSpan s_initialDelay = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromHours(1);
 
-    /// <summary>A connection that was there for so long has lasted.</summary>
-    private static readonly TimeSpan s_lasting = TimeSpan.FromMinutes(1);
+    /// <summary>A connection that stays open for this long resets the delay.</summary>
+    private static readonly TimeSpan s_stableTime = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _end = new();
-    private TimeSpan _pause = s_firstPause;
+    private TimeSpan _delay = s_initialDelay;
     private volatile ServiceSocket? _socket;
-    private long _manyAt;
+    private long _busyAt;
     private long _second;
     private int _inSecond;
-    private int _isWanted;
+    private int _isOpening;
 
-    private bool AreMany => clock.GetElapsedTime(Volatile.Read(ref _manyAt)) < s_calm;
+    private bool IsBusy => clock.GetElapsedTime(Volatile.Read(ref _busyAt)) < s_coolDown;
 
-    /// <summary>The connection for a request: null if there are few, or if it has no room or is not there yet.</summary>
-    /// <param name="underWay">How many requests there are at this moment.</param>
-    internal ServiceSocket? Find(int underWay)
+    /// <summary>Returns the WebSocket for a request, or null if the load is low or the WebSocket is full or not open yet.</summary>
+    /// <param name="inFlight">The current number of requests in flight.</param>
+    internal ServiceSocket? Find(int inFlight)
     {
-        if (underWay > Few || CountInSecond() > FewInSecond)
+        if (inFlight > MaxQuietInFlight || CountInSecond() > MaxQuietPerSecond)
         {
-            Volatile.Write(ref _manyAt, clock.GetTimestamp());
+            Volatile.Write(ref _busyAt, clock.GetTimestamp());
         }
-        else if (!AreMany)
+        else if (!IsBusy)
         {
             return null;
         }
 
         if (_socket is { } socket)
         {
-            return socket.HasRoom ? socket : null;
+            return socket.HasCapacity ? socket : null;
         }
 
-        if (Interlocked.Exchange(ref _isWanted, 1) == 0)
+        if (Interlocked.Exchange(ref _isOpening, 1) == 0)
         {
             _ = KeepAsync();
         }
@@ -59,10 +61,10 @@ internal sealed class SharedConnection(HttpClient http, Instances instances, Tim
         return null;
     }
 
-    /// <summary>Closes the connection; requests that still use it fail.</summary>
+    /// <summary>Closes the WebSocket. Its pending requests fail.</summary>
     public void Dispose() => _end.Cancel();
 
-    /// <summary>Counts a request, and says which one of this second it is.</summary>
+    /// <summary>Counts a request, and returns the count for the current second.</summary>
     private int CountInSecond()
     {
         long second = clock.GetTimestamp() / clock.TimestampFrequency;
@@ -76,19 +78,19 @@ internal sealed class SharedConnection(HttpClient http, Instances instances, Tim
 
     private async Task KeepAsync()
     {
-        await Task.Delay(_pause, clock, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (AreMany)
+        await Task.Delay(_delay, clock, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (IsBusy)
         {
             long start = clock.GetTimestamp();
             await OpenAsync().ConfigureAwait(false);
-            bool hasLasted = clock.GetElapsedTime(start) > s_lasting;
-            _pause = hasLasted ? s_firstPause : TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, s_longestPause.Ticks));
+            bool wasStable = clock.GetElapsedTime(start) > s_stableTime;
+            _delay = wasStable ? s_initialDelay : TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, s_maxDelay.Ticks));
         }
 
-        Volatile.Write(ref _isWanted, 0);
+        Volatile.Write(ref _isOpening, 0);
     }
 
-    /// <summary>Opens one connection, and has it used until it takes no more requests.</summary>
+    /// <summary>Opens one connection, and offers it to requests until it retires.</summary>
     private async Task OpenAsync()
     {
         try
@@ -98,7 +100,7 @@ internal sealed class SharedConnection(HttpClient http, Instances instances, Tim
         }
         catch (Exception)
         {
-            // Whatever it was, requests go on as before, and there is another attempt.
+            // The WebSocket is only an optimization. Requests continue over HTTP, and a later one triggers another attempt.
         }
 
         _socket = null;

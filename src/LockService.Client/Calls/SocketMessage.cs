@@ -4,26 +4,25 @@ using LockService.Contracts;
 
 namespace LockService.Client.Calls;
 
-/// <summary>What goes through a socket: arrays of requests, and their answers, alone or in arrays. Each answer has the id of its request.</summary>
+/// <summary>The WebSocket wire format: arrays of requests, and responses either alone or in arrays, matched by id.</summary>
 internal static class SocketMessage
 {
-    /// <summary>Longer bodies would hold up other requests.</summary>
+    /// <summary>A larger body would delay the other requests.</summary>
     private const int MaxBody = 4 * 1024;
 
-    private static readonly JsonReaderOptions s_options = new() { MaxDepth = ContractJson.MaxDepth + 2 };
+    private static readonly JsonReaderOptions s_options = new() { MaxDepth = ContractJson.MaxResponseDepth + 2 };
 
     /// <summary>
-    /// Whether a request can share a message: short commands can. A body that is no JSON would spoil the whole message, and the service had better say to its sender
-    /// alone what is wrong with it.
+    /// Whether a request can go over the WebSocket. Only small POSTs with valid JSON can: a malformed body would corrupt the whole batch.
     /// </summary>
-    internal static bool Takes(Call call) =>
+    internal static bool CanCarry(Call call) =>
         call is { Method.Method: "POST", Header: null, Body.Length: <= MaxBody } && Utf8.IsValid(call.Body) && IsJson(call.Body);
 
-    /// <summary>Writes one request of an array.</summary>
-    /// <param name="json">The array.</param>
-    /// <param name="id">Tells its answer from others.</param>
+    /// <summary>Writes one request into a batch.</summary>
+    /// <param name="json">The batch's array.</param>
+    /// <param name="id">The id that the response will carry.</param>
     /// <param name="call">The request.</param>
-    /// <param name="trace">The <c>traceparent</c> of whoever asks, which HTTP would send by itself; null for none.</param>
+    /// <param name="trace">The caller's <c>traceparent</c>, which HttpClient would add by itself; null for none.</param>
     internal static void WriteRequest(Utf8JsonWriter json, long id, Call call, string? trace)
     {
         json.WriteStartObject();
@@ -36,17 +35,26 @@ internal static class SocketMessage
             json.WriteString("key"u8, call.Key);
         }
 
-        if (trace is not null)
+        if (trace is not null || call.Retention is not null)
         {
             json.WriteStartObject("headers"u8);
-            json.WriteString("traceparent"u8, trace);
+            if (call.Retention is not null)
+            {
+                json.WriteString("Idempotency-Retention"u8, call.Retention);
+            }
+
+            if (trace is not null)
+            {
+                json.WriteString("traceparent"u8, trace);
+            }
+
             json.WriteEndObject();
         }
 
         json.WriteEndObject();
     }
 
-    /// <summary>Writes that a request of an earlier message is cancelled.</summary>
+    /// <summary>Writes the cancellation of an earlier request.</summary>
     internal static void WriteCancel(Utf8JsonWriter json, long id)
     {
         json.WriteStartObject();
@@ -54,25 +62,24 @@ internal static class SocketMessage
         json.WriteEndObject();
     }
 
-    /// <summary>Reads all answers of a message.</summary>
+    /// <summary>Parses the responses in one message.</summary>
     /// <param name="message">The message.</param>
-    /// <param name="take">Gets each of them.</param>
-    /// <exception cref="JsonException">It is not the service that answers.</exception>
-    internal static void ReadAnswers(ReadOnlySpan<byte> message, Action<SocketAnswer> take)
+    /// <param name="take">Called for each response.</param>
+    /// <exception cref="JsonException">The message is malformed.</exception>
+    internal static void ReadResponses(ReadOnlySpan<byte> message, Action<SocketResponse> take)
     {
         var reader = new Utf8JsonReader(message, s_options);
         while (reader.Read())
         {
             if (reader.TokenType == JsonTokenType.StartObject)
             {
-                take(ReadAnswer(ref reader, message));
+                take(ReadResponse(ref reader, message));
             }
         }
     }
 
-    private static SocketAnswer ReadAnswer(ref Utf8JsonReader reader, ReadOnlySpan<byte> message)
+    private static SocketResponse ReadResponse(ref Utf8JsonReader reader, ReadOnlySpan<byte> message)
     {
-        string? record = null;
         long id = 0;
         int status = 0;
         byte[] body = [];
@@ -81,7 +88,6 @@ internal static class SocketMessage
             bool isId = reader.ValueTextEquals("id"u8);
             bool isStatus = reader.ValueTextEquals("status"u8);
             bool isBody = reader.ValueTextEquals("body"u8);
-            bool hasHeaders = reader.ValueTextEquals("headers"u8);
             reader.Read();
             int start = (int)reader.TokenStartIndex;
             if (isId && reader.TokenType == JsonTokenType.Number)
@@ -92,10 +98,6 @@ internal static class SocketMessage
             {
                 status = reader.GetInt32();
             }
-            else if (hasHeaders && reader.TokenType == JsonTokenType.StartObject)
-            {
-                record = ReadRecord(ref reader);
-            }
 
             reader.Skip();
             if (isBody)
@@ -104,24 +106,7 @@ internal static class SocketMessage
             }
         }
 
-        return new SocketAnswer(id, status, body, record);
-    }
-
-    /// <summary>Reads the headers to their end, and returns the one that matters here.</summary>
-    private static string? ReadRecord(ref Utf8JsonReader reader)
-    {
-        string? record = null;
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            bool isRecord = reader.ValueTextEquals("Idempotency-Record"u8);
-            reader.Read();
-            if (isRecord)
-            {
-                record = reader.GetString();
-            }
-        }
-
-        return record;
+        return new SocketResponse(id, status, body);
     }
 
     private static bool IsJson(ReadOnlySpan<byte> text)
@@ -140,9 +125,8 @@ internal static class SocketMessage
     }
 }
 
-/// <summary>What came through a socket for one request.</summary>
-/// <param name="Id">Whose answer it is.</param>
-/// <param name="Status">That of HTTP.</param>
-/// <param name="Body">Empty if there is none.</param>
-/// <param name="Record"><see cref="Answer.Record"/>.</param>
-internal sealed record SocketAnswer(long Id, int Status, byte[] Body, string? Record);
+/// <summary>A response that arrived over the WebSocket.</summary>
+/// <param name="Id">The id of its request.</param>
+/// <param name="Status">The HTTP status code.</param>
+/// <param name="Body">The JSON body; empty if there is none.</param>
+internal sealed record SocketResponse(long Id, int Status, byte[] Body);

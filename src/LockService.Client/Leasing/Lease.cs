@@ -1,45 +1,46 @@
 namespace LockService.Client.Leasing;
 
 /// <summary>
-/// What a holder knows of its lease: until when nobody else can have what it is for. That is counted from the moment in which the request was sent that granted or
-/// renewed it, and looked up on the clock each time, since the process may have been frozen since. Once lost, it stays lost.
+/// The client's conservative view of a lease. Its expiry is counted from when the granting or renewing request was sent, so it is never
+/// later than the service's. Every check reads the clock, because the process may have been paused and the timer may be late. A lost lease
+/// stays lost. Thread-safe.
 /// </summary>
 internal sealed class Lease : IDisposable
 {
-    private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan s_minTimerDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider _clock;
     private readonly TimeSpan _margin;
     private readonly CancellationTokenSource _lost = new();
-    private readonly ITimer _alarm;
-    private long _end;
+    private readonly ITimer _timer;
+    private long _expiry;
 
-    /// <summary>Begins to count.</summary>
-    /// <param name="id">The secret.</param>
-    /// <param name="countedFrom">When the request was sent.</param>
-    /// <param name="lasting">How long the lease lasts from then on.</param>
-    /// <param name="margin">How long before its end it counts as lost.</param>
+    /// <summary>Starts tracking a lease.</summary>
+    /// <param name="id">The lease id.</param>
+    /// <param name="countedFrom">The timestamp at which the request was sent.</param>
+    /// <param name="duration">How long the lease lasts from that timestamp.</param>
+    /// <param name="margin">How long before its expiry the lease counts as lost.</param>
     /// <param name="clock">The clock.</param>
-    internal Lease(string id, long countedFrom, TimeSpan lasting, TimeSpan margin, TimeProvider clock)
+    internal Lease(string id, long countedFrom, TimeSpan duration, TimeSpan margin, TimeProvider clock)
     {
         (Id, _margin, _clock) = (id, margin, clock);
-        _end = EndOf(countedFrom, lasting);
-        _alarm = clock.CreateTimer(static lease => ((Lease)lease!).SetAlarm(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        SetAlarm();
+        _expiry = ExpiryOf(countedFrom, duration);
+        _timer = clock.CreateTimer(static lease => ((Lease)lease!).SetTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        SetTimer();
     }
 
     internal string Id { get; }
 
-    /// <summary>Fires when the lease is lost; no earlier than it is looked at, or an alarm rings.</summary>
+    /// <summary>Cancelled when the timer or a read of <see cref="IsHeld"/> finds that the lease is lost.</summary>
     internal CancellationToken Lost => _lost.Token;
 
-    /// <summary>How long nobody else can have it, at least; negative if somebody may have it already.</summary>
-    internal TimeSpan Remaining => _clock.GetElapsedTime(_clock.GetTimestamp(), Volatile.Read(ref _end));
+    /// <summary>The time until the lease can expire; negative if it may have expired already.</summary>
+    internal TimeSpan Remaining => _clock.GetElapsedTime(_clock.GetTimestamp(), Volatile.Read(ref _expiry));
 
-    /// <summary>Whether the service said that it is over.</summary>
+    /// <summary>Whether the service has confirmed that the lease has ended.</summary>
     internal bool HasEnded { get; private set; }
 
-    /// <summary>Whether work under the lease may go on.</summary>
+    /// <summary>Whether work under the lease may continue.</summary>
     internal bool IsHeld
     {
         get
@@ -53,44 +54,44 @@ internal sealed class Lease : IDisposable
         }
     }
 
-    /// <summary>Takes in a renewal. Answers may overtake each other, so that the latest end counts; but what is lost stays so.</summary>
-    internal void Extend(long countedFrom, TimeSpan lasting)
+    /// <summary>Records a renewal. Responses can arrive out of order, so the expiry only moves forward.</summary>
+    internal void Extend(long countedFrom, TimeSpan duration)
     {
         if (_lost.IsCancellationRequested)
         {
             return;
         }
 
-        long end = EndOf(countedFrom, lasting);
-        long known = Volatile.Read(ref _end);
-        while (end > known && Interlocked.CompareExchange(ref _end, end, known) is var seen && seen != known)
+        long end = ExpiryOf(countedFrom, duration);
+        long known = Volatile.Read(ref _expiry);
+        while (end > known && Interlocked.CompareExchange(ref _expiry, end, known) is var seen && seen != known)
         {
             known = seen;
         }
     }
 
-    /// <summary>The service says that it is over: somebody else may have it already.</summary>
+    /// <summary>Records that the service has ended the lease. Another client may already hold the resource.</summary>
     internal void End()
     {
         Lose();
         HasEnded = true;
-        Volatile.Write(ref _end, _clock.GetTimestamp());
+        Volatile.Write(ref _expiry, _clock.GetTimestamp());
     }
 
-    /// <summary>Nobody may rely on it any more. Whoever listens hears it on a thread of the pool, so that this may be called anywhere.</summary>
+    /// <summary>Marks the lease as lost. Cancellation callbacks run on the thread pool, so this is safe to call under a lock.</summary>
     internal void Lose() => _ = _lost.CancelAsync();
 
-    /// <summary>Stops the alarm. The token stays usable: it never fires after this, unless somebody looks.</summary>
-    public void Dispose() => _alarm.Dispose();
+    /// <summary>Stops the timer. After this, <see cref="Lost"/> is cancelled only by a read of <see cref="IsHeld"/>.</summary>
+    public void Dispose() => _timer.Dispose();
 
-    private void SetAlarm()
+    private void SetTimer()
     {
         if (IsHeld)
         {
             TimeSpan left = Remaining - _margin;
-            _alarm.Change(left > s_least ? left : s_least, Timeout.InfiniteTimeSpan);
+            _timer.Change(left > s_minTimerDelay ? left : s_minTimerDelay, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private long EndOf(long countedFrom, TimeSpan lasting) => countedFrom + (long)(lasting.TotalSeconds * _clock.TimestampFrequency);
+    private long ExpiryOf(long countedFrom, TimeSpan duration) => countedFrom + (long)(duration.TotalSeconds * _clock.TimestampFrequency);
 }

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace LockService.Client.Leasing;
 
 /// <summary>
-/// A monotonic clock that goes on while the machine sleeps. .NET's own one stops then on Linux and macOS, and a holder that wakes up would believe in a lease
-/// that is long over.
+/// A monotonic clock that keeps running while the machine sleeps. The default clock stops during sleep on Linux and macOS, so a holder
+/// would wake up believing in a lease that expired long ago.
 /// </summary>
 internal sealed partial class LeaseClock : TimeProvider
 {

@@ -1,20 +1,25 @@
 using LockService.Client.Calls;
 using LockService.Contracts;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Leases;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Once;
+using LockService.Contracts.Semaphores;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Client.Leasing;
 
-/// <summary>Gets leases of all kinds, has them renewed, and gives them back.</summary>
+/// <summary>Acquires, renews and releases leases of every kind.</summary>
 internal sealed partial class LeaseService : IAsyncDisposable
 {
-    /// <summary>The longest time for which the service keeps a place in a line.</summary>
-    private static readonly TimeSpan s_longestWait = TimeSpan.FromMilliseconds(LeaseLimits.MaxWaitMs);
+    /// <summary>A release is attempted for at least this long, even if the lease seems to have expired.</summary>
+    private static readonly TimeSpan s_minReleaseTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a release is tried at least.</summary>
-    private static readonly TimeSpan s_shortest = TimeSpan.FromSeconds(1);
+    /// <summary>How long disposal waits for background cleanup, so that an outage does not hold up shutdown.</summary>
+    private static readonly TimeSpan s_maxCleanupTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>How the service says that others went on holding what is wanted for all the time to wait.</summary>
-    private static readonly string[] s_notInTime =
+    /// <summary>The error codes which mean that the resource was still taken when the wait ended.</summary>
+    private static readonly string[] s_timeoutCodes =
     [
         LockErrorCodes.Held,
         SemaphoreErrorCodes.NoPermits,
@@ -26,99 +31,117 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private readonly TimeSpan _retryTimeout;
     private readonly ILogger _logger;
     private readonly Renewals _renewals;
-    private readonly BrokenLeases _broken;
+    private readonly RevokedLeases _revoked;
     private readonly Lock _gate = new();
-    private Task _returns = Task.CompletedTask;
+    private Task _cleanup = Task.CompletedTask;
     private int _renewing;
 
     internal LeaseService(ServiceCaller calls, EventStream events, TimeSpan retryTimeout, TimeProvider clock, ILogger logger)
     {
         (Calls, _retryTimeout, _clock, _logger) = (calls, retryTimeout, clock, logger);
         _renewals = new Renewals(RenewAsync, RenewLeasesRequest.MaxLeases, clock, logger);
-        _broken = new BrokenLeases(events, _renewals, clock);
+        _revoked = new RevokedLeases(events, _renewals, clock);
     }
 
     internal ServiceCaller Calls { get; }
 
-    /// <summary>Asks for a lease until there is one or the time to wait is over.</summary>
-    /// <param name="path">Where to ask.</param>
-    /// <param name="request">The request for so many milliseconds of waiting.</param>
-    /// <param name="terms">What the answer says of the lease.</param>
-    /// <param name="refusal">The code of the refusal that is an answer, since others hold what is wanted; null if each is an exception.</param>
-    /// <param name="options">How long to wait, and how long the lease lasts.</param>
-    /// <param name="cancellation">Leaves the queue. What was granted at that moment is given back.</param>
-    /// <param name="giveBack">Gives back a lease that nobody has used; null for a release.</param>
-    /// <returns>Null if others held it for all that time.</returns>
-    /// <exception cref="LockServiceException">The service refused for another reason, or was away for too long.</exception>
+    /// <summary>Requests a lease until it is granted or the wait ends.</summary>
+    /// <param name="path">The path of the acquire operation.</param>
+    /// <param name="request">Creates the request body for a wait in milliseconds.</param>
+    /// <param name="terms">Extracts the lease from the response.</param>
+    /// <param name="timeoutCode">The error code for which to return null; null to throw on every error.</param>
+    /// <param name="options">The wait and the TTL.</param>
+    /// <param name="cancellationToken">Leaves the queue. A grant that races with the cancellation is released.</param>
+    /// <param name="release">Releases an unused lease; null for an ordinary release.</param>
+    /// <exception cref="LockServiceException">The service rejected the request, or was unavailable until the wait ended.</exception>
     internal async Task<Granted<TReply>?> AcquireAsync<TRequest, TReply>(
         string path,
         Func<long, TRequest> request,
         Func<TReply, LeaseTerms> terms,
-        string? refusal,
+        string? timeoutCode,
         LeaseOptions options,
-        CancellationToken cancellation,
-        Func<Lease, Task>? giveBack = null
+        CancellationToken cancellationToken,
+        Func<Lease, Task>? release = null
     )
         where TReply : class
     {
-        giveBack ??= ReleaseAsync;
+        release ??= ReleaseAsync;
         options.ThrowIfInvalid();
+        cancellationToken.ThrowIfCancellationRequested();
         long start = _clock.GetTimestamp();
+        bool isUnlimited = options.Wait == Timeout.InfiniteTimeSpan;
+        TimeSpan wait = options.Wait;
+        Call? lastCall = null;
         while (true)
         {
-            TimeSpan left = options.Wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : options.Wait - _clock.GetElapsedTime(start);
-            TimeSpan wait =
-                left < TimeSpan.Zero ? TimeSpan.Zero
-                : left < s_longestWait ? left
-                : s_longestWait;
-            Call call = Call.Post(path, request((long)Math.Ceiling(wait.TotalMilliseconds)), wait);
-            Answer answer;
+            CallResult result;
             try
             {
-                answer = await Calls.SendAsync(call, cancellation).ConfigureAwait(false);
+                result = await Calls
+                    .WaitAsync(wait, CreateCall, failed => s_timeoutCodes.Contains(failed.Problem?.Code), cancellationToken)
+                    .ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException) when (lastCall is not null)
             {
-                GiveBackLater(() => WithdrawAsync(call, terms, giveBack));
+                ReleaseInBackground(() => WithdrawAsync(lastCall, terms, release));
                 throw;
             }
 
-            if (answer.Problem is null)
+            if (result.Problem is null)
             {
-                TReply reply = answer.Read<TReply>();
+                TReply reply = result.Read<TReply>();
                 LeaseTerms granted = terms(reply);
-                var lease = new Lease(granted.LeaseId, answer.SentAt, granted.Lasting, options.MarginOrDefault, _clock);
+                var lease = new Lease(granted.LeaseId, result.SentAt, granted.Duration, options.MarginOrDefault, _clock);
                 if (lease.IsHeld)
                 {
                     return new Granted<TReply>(reply, lease);
                 }
 
-                // The answer, or this process, took so long that the lease is nearly over. It would be in the way of the next one.
-                await giveBack(lease).ConfigureAwait(false);
-                ThrowIfVain(left, options.Ttl);
+                // The response arrived so late that the lease has almost expired. Release it, or it would block the next attempt.
+                await release(lease).ConfigureAwait(false);
+                if (!isUnlimited && _clock.GetElapsedTime(start) - _retryTimeout > options.Wait)
+                {
+                    throw TtlTooShort(options.Ttl);
+                }
             }
-            else if (answer.Problem.Code != ErrorCodes.LeaseLost && (left <= wait || !s_notInTime.Contains(answer.Problem.Code)))
+            else if (result.Problem.Code != ErrorCodes.LeaseLost)
             {
-                return answer.Problem.Code == refusal ? null : throw new LockServiceException(answer.Problem);
+                // LeaseLost is not final: an earlier attempt was granted, and that lease expired before the retry arrived.
+                return result.Problem.Code == timeoutCode ? null : throw new LockServiceException(result.Problem);
             }
+
+            wait = isUnlimited ? wait : Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
         }
+
+        Call CreateCall(TimeSpan part) => lastCall = Call.Post(path, request((long)Math.Ceiling(part.TotalMilliseconds)), part);
     }
 
-    /// <summary>Asks for another mode of a lock that is held. Its lease is renewed with that.</summary>
-    /// <returns>Null if others went on sharing it for all that time.</returns>
-    /// <exception cref="LockServiceException">The service refused for another reason, or was away for too long.</exception>
-    internal async Task<LeaseReply?> ConvertAsync(string name, Lease lease, LockMode mode, TimeSpan wait, CancellationToken cancellation)
+    /// <summary>Changes the mode of a held lock, which also renews its lease.</summary>
+    /// <returns>Null if other holders were still sharing the lock when the wait ended.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    internal async Task<LeaseReply?> ConvertAsync(
+        string name,
+        Lease lease,
+        LockMode mode,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    )
     {
-        var request = new ConvertRequest
+        Call CreateCall(TimeSpan part)
         {
-            LeaseId = lease.Id,
-            Mode = mode,
-            WaitMs = (long)wait.TotalMilliseconds,
-        };
-        Answer answer = await Calls
-            .SendAsync(Call.Post($"{ResourcePath.Of("locks", name)}/convert", request, wait), cancellation)
+            var request = new ConvertRequest
+            {
+                LeaseId = lease.Id,
+                Mode = mode,
+                WaitMs = (long)part.TotalMilliseconds,
+            };
+            return Call.Post($"{ResourcePath.Of("locks", name)}/convert", request, part);
+        }
+
+        CallResult result = await Calls
+            .WaitAsync(wait, CreateCall, failed => failed.Problem?.Code == LockErrorCodes.Held, cancellationToken)
             .ConfigureAwait(false);
-        switch (answer.Problem?.Code)
+        switch (result.Problem?.Code)
         {
             case LockErrorCodes.Held:
                 return null;
@@ -127,34 +150,34 @@ internal sealed partial class LeaseService : IAsyncDisposable
                 break;
         }
 
-        answer.ThrowIfRefused();
-        LeaseReply reply = answer.Read<LeaseReply>();
-        lease.Extend(answer.SentAt, new LeaseTerms(reply.LeaseId, reply.TtlMs, reply.WaitedMs).Lasting);
+        result.ThrowIfFailed();
+        LeaseReply reply = result.Read<LeaseReply>();
+        lease.Extend(result.SentAt, new LeaseTerms(reply.LeaseId, reply.TtlMs, reply.WaitedMs).Duration);
         return reply;
     }
 
-    /// <summary>Has a lease renewed until it is lost or released.</summary>
+    /// <summary>Renews a lease until it is lost or released.</summary>
     internal void Keep(Lease lease, TimeSpan ttl, LeaseHandle holder)
     {
         _renewals.Add(lease, ttl, holder);
-        _broken.Listen();
+        _revoked.Listen();
     }
 
-    /// <summary>Ends a lease, unless the service stays away: then it ends by itself.</summary>
+    /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
     internal async Task ReleaseAsync(Lease lease)
     {
         Forget(lease);
         await ReleaseAsync([lease]).ConfigureAwait(false);
     }
 
-    /// <summary>The same in the background. Whoever kept only the lease's token hears that it is over.</summary>
+    /// <summary>Releases a lease in the background, and cancels its token for any code that kept only that.</summary>
     internal void Abandon(Lease lease)
     {
         lease.Lose();
-        GiveBackLater(() => ReleaseAsync(lease));
+        ReleaseInBackground(() => ReleaseAsync(lease));
     }
 
-    /// <summary>The same for a lock whose minimum hold is to end, too; it does so if the lease ends by itself.</summary>
+    /// <summary>Releases a lock and ends its minimum hold. An expiry has the same effect.</summary>
     internal async Task ReopenAsync(string name, Lease lease)
     {
         Forget(lease);
@@ -165,19 +188,19 @@ internal sealed partial class LeaseService : IAsyncDisposable
             .ConfigureAwait(false);
     }
 
-    /// <summary>Stops the renewals of a lease that was ended in another way.</summary>
+    /// <summary>Stops renewing a lease that another request has ended.</summary>
     internal void Forget(Lease lease)
     {
         _renewals.Remove(lease);
         lease.Dispose();
     }
 
-    /// <summary>Gives everything back that is still held, in one request.</summary>
+    /// <summary>Releases all remaining leases in batches, and waits briefly for background cleanup.</summary>
     public async ValueTask DisposeAsync()
     {
         IReadOnlyList<Lease> held = _renewals.RemoveAll();
         _renewals.Dispose();
-        _broken.Dispose();
+        _revoked.Dispose();
         foreach (Lease[] part in held.Chunk(RenewLeasesRequest.MaxLeases))
         {
             Array.ForEach(part, lease => lease.Lose());
@@ -185,13 +208,13 @@ internal sealed partial class LeaseService : IAsyncDisposable
             Array.ForEach(part, lease => lease.End());
         }
 
-        Task returns;
+        Task cleanup;
         lock (_gate)
         {
-            returns = _returns;
+            cleanup = _cleanup;
         }
 
-        await returns.ConfigureAwait(false);
+        await cleanup.WaitAsync(s_maxCleanupTime, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private Task ReleaseAsync(Lease[] leases) =>
@@ -207,39 +230,35 @@ internal sealed partial class LeaseService : IAsyncDisposable
             return;
         }
 
-        // The service counts from when it heard of a lease, and may hold it for others still when it is over here.
-        TimeSpan left = leases.Max(lease => lease.Remaining);
-        using var limit = new CancellationTokenSource(
-            left < s_shortest ? s_shortest
-            : left < _retryTimeout ? left
-            : _retryTimeout
-        );
+        // The service starts counting later than the client, so it may still hold a lease that has expired here.
+        TimeSpan remaining = leases.Max(lease => lease.Remaining);
+        using var limit = new CancellationTokenSource(Durations.Max(s_minReleaseTime, Durations.Min(remaining, _retryTimeout)));
         try
         {
-            // Without a key, of which the service would keep a record: what is released twice is released.
-            Answer answer = await Calls.SendAsync(call with { Key = null }, limit.Token).ConfigureAwait(false);
-            _ = answer.IsUnless(ErrorCodes.LeaseLost);
+            // No idempotency key: releasing twice is harmless, and a key would cost the service a record.
+            CallResult result = await Calls.SendAsync(call with { Key = null }, limit.Token).ConfigureAwait(false);
+            _ = result.SucceededUnless(ErrorCodes.LeaseLost);
         }
         catch (Exception e) when (e is LockServiceException or OperationCanceledException or ObjectDisposedException)
         {
-            Log.NotReleased(_logger, leases.Length, e.Message);
+            Log.NotReleased(_logger, leases.Length, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
         }
     }
 
-    private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, CancellationToken cancellation)
+    private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, CancellationToken cancellationToken)
     {
         if (Interlocked.Increment(ref _renewing) > 1)
         {
-            // The instance that was asked last is silent. Others may not be, and the lease may be over before that request is.
+            // The previous renewal is still in flight. The lease could expire before that request times out, so try another instance.
             Calls.TryNextInstance();
         }
 
         try
         {
-            // Without a key: a renewal that is sent twice is one renewal.
+            // No idempotency key: renewing twice is harmless.
             Call call = Call.Post("/v1/leases/renew", new RenewLeasesRequest { LeaseIds = ids }) with { Key = null };
-            Answer answer = await Calls.SendOnceAsync(call, cancellation).ConfigureAwait(false);
-            return answer
+            CallResult result = await Calls.SendOnceAsync(call, cancellationToken).ConfigureAwait(false);
+            return result
                 .Read<RenewLeasesReply>()
                 .Renewed.ToDictionary(one => one.LeaseId, one => (TimeSpan?)TimeSpan.FromMilliseconds(one.TtlMs));
         }
@@ -250,75 +269,68 @@ internal sealed partial class LeaseService : IAsyncDisposable
     }
 
     /// <summary>
-    /// The caller left while it waited, and nobody knows whether it got the lease in that moment. The same request, which does not wait any more, tells: it is answered
-    /// with the lease that was granted, or refused.
+    /// Cancellation races with the grant, so a cancelled caller may hold a lease without knowing it. A retry with the same idempotency key
+    /// and no wait returns that lease, if there is one, and it is released.
     /// </summary>
-    private async Task WithdrawAsync<TReply>(Call call, Func<TReply, LeaseTerms> terms, Func<Lease, Task> giveBack)
+    private async Task WithdrawAsync<TReply>(Call call, Func<TReply, LeaseTerms> terms, Func<Lease, Task> release)
     {
         using var limit = new CancellationTokenSource(_retryTimeout);
         try
         {
-            Answer answer = await Calls
-                .SendAsync(call with { Header = ("Prefer", "wait=0"), Wait = TimeSpan.Zero }, limit.Token)
-                .ConfigureAwait(false);
-            if (answer.Problem is null)
+            CallResult result = await Calls.SendAsync(call.WithWait(TimeSpan.Zero), limit.Token).ConfigureAwait(false);
+            if (result.Problem is null)
             {
-                LeaseTerms granted = terms(answer.Read<TReply>());
-                await giveBack(new Lease(granted.LeaseId, answer.SentAt, granted.Lasting, TimeSpan.Zero, _clock)).ConfigureAwait(false);
+                LeaseTerms granted = terms(result.Read<TReply>());
+                await release(new Lease(granted.LeaseId, result.SentAt, granted.Duration, TimeSpan.Zero, _clock)).ConfigureAwait(false);
             }
-            else if (answer.IsPassing)
+            else if (result.IsTransient)
             {
-                Log.NotWithdrawn(_logger, answer.Problem.Detail);
+                Log.NotWithdrawn(_logger, result.Problem.Detail);
             }
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or LockServiceException)
         {
-            Log.NotWithdrawn(_logger, "the service does not say it in time.");
+            Log.NotWithdrawn(_logger, "the service did not respond in time.");
         }
     }
 
-    /// <summary>A lease that is over when its answer comes is asked for again, but not for ever.</summary>
-    private void ThrowIfVain(TimeSpan left, TimeSpan ttl)
+    private static LockServiceException TtlTooShort(TimeSpan ttl)
     {
-        if (left < -_retryTimeout)
-        {
-            string detail =
-                $"The service answers so slowly that a lease of {ttl.TotalSeconds} s is nearly over when the answer comes. Take a longer one.";
-            throw new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
-        }
+        string detail = $"Responses are so slow that a lease of {ttl.TotalSeconds} s has almost expired on arrival. Use a longer TTL.";
+        return new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
     }
 
-    private void GiveBackLater(Func<Task> giveBack)
+    private void ReleaseInBackground(Func<Task> release)
     {
         lock (_gate)
         {
-            _returns = Task.WhenAll(_returns, Task.Run(giveBack));
+            _cleanup = Task.WhenAll(_cleanup, Task.Run(release));
         }
     }
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Warning, "{Count} leases could not be released, and end by themselves: {Reason}")]
+        [LoggerMessage(1, LogLevel.Warning, "{Count} lease(s) could not be released and will expire instead: {Reason}")]
         internal static partial void NotReleased(ILogger logger, int count, string reason);
 
         [LoggerMessage(
             2,
             LogLevel.Warning,
-            "Nobody knows whether a lease was granted to a caller who has left; if so, it ends by itself: {Reason}"
+            "Could not check whether a cancelled request was granted a lease. If it was, the lease will expire: {Reason}"
         )]
         internal static partial void NotWithdrawn(ILogger logger, string? reason);
     }
 }
 
-/// <summary>What an answer says of its lease.</summary>
-/// <param name="LeaseId">The secret.</param>
-/// <param name="TtlMs">How long it lasts.</param>
-/// <param name="WaitedMs">What is added to that.</param>
+/// <summary>The lease in a response.</summary>
+/// <param name="LeaseId">The lease id.</param>
+/// <param name="TtlMs">The TTL.</param>
+/// <param name="WaitedMs">How long the request waited at the service before the grant.</param>
 internal readonly record struct LeaseTerms(string LeaseId, long TtlMs, long WaitedMs)
 {
-    /// <summary>How long it lasts from the sending of the request on.</summary>
-    internal TimeSpan Lasting => TimeSpan.FromMilliseconds(TtlMs + WaitedMs);
+    /// <summary>How long the lease lasts from when the request was sent.</summary>
+    internal TimeSpan Duration => TimeSpan.FromMilliseconds(TtlMs + WaitedMs);
 }
 
-/// <summary>A lease, and the answer that granted it.</summary>
+/// <summary>A lease and the response that granted it.</summary>
 internal sealed record Granted<TReply>(TReply Reply, Lease Lease);

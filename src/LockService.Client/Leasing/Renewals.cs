@@ -1,30 +1,33 @@
+using LockService.Client.Calls;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Client.Leasing;
 
 /// <summary>
-/// Renews leases, all that are due or soon due in one request. A request that hangs delays no other: while one gets no answer the next one is sent, perhaps to
-/// another instance.
+/// Renews leases in batches, after a third of their TTL. Until a renewal succeeds, another is sent every twelfth of the TTL, even while
+/// earlier requests hang. Thread-safe.
 /// </summary>
-/// <param name="renew">Sends one request, and returns how long each lease lasts from its sending; null for those that are lost.</param>
-/// <param name="most">The most leases of one request.</param>
+/// <param name="renew">
+/// Sends one request and returns each lease's new duration, counted from sending. Lost leases are null or missing.
+/// </param>
+/// <param name="maxBatchSize">The maximum number of leases per request.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="logger">Hears of renewals that fail.</param>
+/// <param name="logger">Receives failed renewals and lost leases.</param>
 internal sealed partial class Renewals(
     Func<string[], CancellationToken, Task<IReadOnlyDictionary<string, TimeSpan?>>> renew,
-    int most,
+    int maxBatchSize,
     TimeProvider clock,
     ILogger logger
 ) : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly List<Renewed> _held = [];
+    private readonly List<Entry> _held = [];
     private ITimer? _timer;
 
-    /// <summary>Renews a lease from now on, until it is lost or removed.</summary>
+    /// <summary>Starts renewing a lease, until it is lost or removed.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="ttl">How long a renewal makes it last.</param>
-    /// <param name="holder">Who uses it. Once that is garbage, nobody can release the lease any more, and it is left to end.</param>
+    /// <param name="ttl">The lease's TTL.</param>
+    /// <param name="holder">Held weakly. Once it is garbage-collected, no code can release the lease, so it is left to expire.</param>
     internal void Add(Lease lease, TimeSpan ttl, object holder)
     {
         lock (_gate)
@@ -36,7 +39,7 @@ internal sealed partial class Renewals(
                 Timeout.InfiniteTimeSpan
             );
             _held.Add(
-                new Renewed(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() }
+                new Entry(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() }
             );
             SetTimer();
         }
@@ -53,36 +56,36 @@ internal sealed partial class Renewals(
         }
     }
 
-    /// <summary>Renews leases at once, since they may be lost.</summary>
-    /// <param name="which">Chooses them by who uses them.</param>
-    internal void RenewNow(Func<object?, bool> which)
+    /// <summary>Renews leases immediately, to find out whether they were revoked.</summary>
+    /// <param name="isSuspect">Selects the leases by their holder.</param>
+    internal void RenewNow(Func<object?, bool> isSuspect)
     {
         lock (_gate)
         {
-            foreach (Renewed one in _held.Where(one => which(one.Holder.Target)))
+            foreach (Entry entry in _held.Where(entry => isSuspect(entry.Holder.Target)))
             {
-                one.DueIn = TimeSpan.Zero;
+                entry.DueIn = TimeSpan.Zero;
             }
         }
 
         SendDue();
     }
 
-    /// <summary>Ends the renewals of a lease. One that is under way may still reach the service, where it finds nothing to renew.</summary>
+    /// <summary>Stops renewing a lease. A renewal in flight may still reach the service, which is harmless.</summary>
     internal void Remove(Lease lease)
     {
         lock (_gate)
         {
-            _held.RemoveAll(one => one.Lease == lease);
+            _held.RemoveAll(entry => entry.Lease == lease);
         }
     }
 
-    /// <summary>Ends all renewals, and tells which leases there were.</summary>
+    /// <summary>Stops all renewals, and returns the leases.</summary>
     internal IReadOnlyList<Lease> RemoveAll()
     {
         lock (_gate)
         {
-            Lease[] all = [.. _held.Select(one => one.Lease)];
+            Lease[] all = [.. _held.Select(entry => entry.Lease)];
             _held.Clear();
             return all;
         }
@@ -92,78 +95,89 @@ internal sealed partial class Renewals(
 
     private void SendDue()
     {
-        Renewed[] batch = [];
+        Entry[] batch = [];
+        int lost;
+        int abandoned;
         lock (_gate)
         {
-            _held.RemoveAll(one => !one.Lease.IsHeld || !one.Holder.IsAlive);
-            if (_held.Exists(one => Left(one) <= TimeSpan.Zero))
+            lost = _held.RemoveAll(entry => !entry.Lease.IsHeld);
+            abandoned = _held.RemoveAll(entry => !entry.Holder.IsAlive);
+            if (_held.Exists(entry => TimeUntilDue(entry) <= TimeSpan.Zero))
             {
-                // Those that would be due soon come along: from then on they are due together.
-                batch = [.. _held.Where(one => Left(one) <= one.Ttl / 6)];
-                foreach (Renewed one in batch)
+                // Include leases that are almost due, so that their schedules converge on one request.
+                batch = [.. _held.Where(entry => TimeUntilDue(entry) <= entry.Ttl / 6)];
+                foreach (Entry entry in batch)
                 {
-                    (one.DueIn, one.SetAt) = (one.Ttl / 12, clock.GetTimestamp());
+                    (entry.DueIn, entry.SetAt) = (entry.Ttl / 12, clock.GetTimestamp());
                 }
             }
 
             SetTimer();
         }
 
-        foreach (Renewed[] part in batch.Chunk(most))
+        if (lost > 0)
+        {
+            Log.Lost(logger, lost);
+        }
+
+        if (abandoned > 0)
+        {
+            Log.Abandoned(logger, abandoned);
+        }
+
+        foreach (Entry[] part in batch.Chunk(maxBatchSize))
         {
             _ = RenewAsync(part);
         }
     }
 
-    private async Task RenewAsync(Renewed[] batch)
+    private async Task RenewAsync(Entry[] batch)
     {
         long sentAt = clock.GetTimestamp();
         try
         {
-            using var limit = new CancellationTokenSource(
-                batch.Max(one => one.Lease.Remaining) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero
-            );
-            IReadOnlyDictionary<string, TimeSpan?> answer = await renew([.. batch.Select(one => one.Lease.Id)], limit.Token)
+            using var limit = new CancellationTokenSource(Durations.Max(batch.Max(entry => entry.Lease.Remaining), TimeSpan.Zero));
+            IReadOnlyDictionary<string, TimeSpan?> result = await renew([.. batch.Select(entry => entry.Lease.Id)], limit.Token)
                 .ConfigureAwait(false);
             lock (_gate)
             {
-                foreach (Renewed one in batch)
+                foreach (Entry entry in batch)
                 {
-                    if (answer.GetValueOrDefault(one.Lease.Id) is { } lasting)
+                    if (result.GetValueOrDefault(entry.Lease.Id) is { } duration)
                     {
-                        one.Lease.Extend(sentAt, lasting);
-                        (one.DueIn, one.SetAt) = (lasting / 3, sentAt);
+                        entry.Lease.Extend(sentAt, duration);
+                        (entry.DueIn, entry.SetAt) = (duration / 3, sentAt);
                     }
                     else
                     {
-                        one.Lease.End();
+                        entry.Lease.End();
                     }
                 }
             }
         }
         catch (Exception e)
         {
-            // The next attempt is on its way already. An answer that makes no sense, from a proxy for instance, is none.
+            // The next attempt is already scheduled. A malformed response, for example from a proxy, counts as a failure.
             Log.Failed(logger, batch.Length, e.Message);
         }
     }
 
-    private TimeSpan Left(Renewed one) => one.DueIn - clock.GetElapsedTime(one.SetAt);
+    private TimeSpan TimeUntilDue(Entry entry) => entry.DueIn - clock.GetElapsedTime(entry.SetAt);
 
     private void SetTimer()
     {
         if (_held.Count > 0)
         {
-            TimeSpan first = _held.Min(Left);
-            _timer!.Change(first > s_least ? first : s_least, Timeout.InfiniteTimeSpan);
+            TimeSpan first = _held.Min(TimeUntilDue);
+            _timer!.Change(Durations.Max(first, s_minTimerDelay), Timeout.InfiniteTimeSpan);
         }
     }
 
-    private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan s_minTimerDelay = TimeSpan.FromMilliseconds(1);
 
-    private sealed record Renewed(Lease Lease, TimeSpan Ttl, WeakReference Holder)
+    private sealed record Entry(Lease Lease, TimeSpan Ttl, WeakReference Holder)
     {
-        /// <summary>After what time, counted from <see cref="SetAt"/>, the next request is sent.</summary>
+        /// <summary>The time from <see cref="SetAt"/> until the next renewal.</summary>
         internal TimeSpan DueIn { get; set; }
 
         internal long SetAt { get; set; }
@@ -171,7 +185,17 @@ internal sealed partial class Renewals(
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Warning, "{Count} leases could not be renewed yet: {Reason}")]
+        [LoggerMessage(1, LogLevel.Warning, "{Count} lease(s) could not be renewed yet: {Reason}")]
         internal static partial void Failed(ILogger logger, int count, string reason);
+
+        [LoggerMessage(2, LogLevel.Warning, "{Count} lease(s) were lost: they were revoked, or could not be renewed in time.")]
+        internal static partial void Lost(ILogger logger, int count);
+
+        [LoggerMessage(
+            3,
+            LogLevel.Warning,
+            "{Count} lease(s) will expire because their handles were garbage-collected without being disposed."
+        )]
+        internal static partial void Abandoned(ILogger logger, int count);
     }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Audit;
 
-/// <summary>The messages about the audit.</summary>
+/// <summary>JSON serialization metadata for the audit types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AuditReply))]
 internal sealed partial class AuditJson : JsonSerializerContext;

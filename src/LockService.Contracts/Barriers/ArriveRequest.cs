@@ -1,59 +1,50 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Barriers;
 
-/// <summary>Who has come to a barrier, and for how many others it waits.</summary>
-public sealed record ArriveRequest : IWaitingRequest
+/// <summary>A request to arrive at a barrier and wait for the other participants.</summary>
+public sealed record ArriveRequest : IWaitingRequest, IValidatableObject
 {
-    /// <summary>The most participants of one generation.</summary>
+    /// <summary>The maximum number of participants in one generation.</summary>
     public const long MaxParties = 1_000;
 
-    /// <summary>The most bytes that a participant's data may have as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of one participant's data, in bytes of UTF-8 JSON.</summary>
     public const int MaxDataBytes = 4 * 1024;
 
-    /// <summary>The most bytes that the data of all participants may have, if each brings as much as it may.</summary>
+    /// <summary>The maximum size of all participants' data, in bytes. Each participant may use an equal share.</summary>
     public const int MaxDataBytesTogether = 128 * 1024;
 
-    /// <summary>Who has come. A participant that comes twice in one generation counts once.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The participant's name. A participant that arrives twice in one generation is counted once.</summary>
+    [Required, Name]
     public string Participant { get; set; } = "";
 
-    /// <summary>How many participants make a generation, this one included; the same for all of them.</summary>
+    /// <summary>
+    /// The number of participants needed to open the barrier, including this one. All participants must send the same number.
+    /// </summary>
     [Required, Range(1, MaxParties)]
     public long? Parties { get; set; }
 
-    /// <summary>How long to wait for the others. Advised: 50 s or less behind proxies.</summary>
+    /// <summary>How long to wait for the other participants, in milliseconds. Use 50,000 or less behind a proxy.</summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(60_000L)]
     public long WaitMs { get; set; } = 60_000;
 
-    /// <summary>What the others see of the participant: any JSON value of at most 4 KiB, and at most 128 KiB for all `parties` together.</summary>
+    /// <summary>
+    /// Data to pass to the other participants: any JSON value of at most 4 KiB, and at most 128 KiB divided by `parties`.
+    /// </summary>
+    [MaxJsonBytes(MaxDataBytes)]
     public JsonText Data { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (!ResourceNames.IsValid(Participant))
+        long share = MaxDataBytesTogether / Math.Clamp(Parties ?? 1, 1, MaxParties);
+        if (Data.Utf8.Length > share)
         {
-            errors.Add("participant", Participant.Length == 0 ? "is required." : ResourceNames.Rule);
-        }
-
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        if (Parties is not { } parties)
-        {
-            errors.Add("parties", "is required.");
-            return;
-        }
-
-        errors.RequireRange("parties", parties, 1, MaxParties);
-        long most = Math.Min(MaxDataBytes, MaxDataBytesTogether / Math.Clamp(parties, 1, MaxParties));
-        if (Data.Utf8.Length > most)
-        {
-            errors.Add(
-                "data",
-                FormattableString.Invariant(
-                    $"must have at most {most} bytes as JSON in UTF-8 for {parties} parties, but has {Data.Utf8.Length}."
-                )
+            yield return ValidationErrors.For(
+                nameof(Data),
+                $"must have at most {share} bytes as JSON in UTF-8 for {Parties} parties, but has {Data.Utf8.Length}."
             );
         }
     }

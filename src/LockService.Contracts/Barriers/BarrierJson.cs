@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Barriers;
 
-/// <summary>The messages about barriers.</summary>
+/// <summary>JSON serialization metadata for the barrier types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ArriveRequest))]
 [JsonSerializable(typeof(GenerationReply))]

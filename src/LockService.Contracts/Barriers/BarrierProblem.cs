@@ -1,18 +1,21 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Barriers;
 
-/// <summary>The codes of the problems that only barriers have.</summary>
+/// <summary>Error codes specific to barriers.</summary>
 public static class BarrierErrorCodes
 {
-    /// <summary>409. Others were missing when the time was over, or all who waited were sent away. Told as <see cref="BarrierIncompleteProblem"/>.</summary>
+    /// <summary>
+    /// 409. The wait timed out before all participants arrived, or an administrator broke the barrier. The body is a
+    /// <see cref="BarrierIncompleteProblem"/>.
+    /// </summary>
     public const string Incomplete = "barrier-incomplete";
 }
 
-/// <summary>The participant did not go on, and is not at the barrier any more.</summary>
+/// <summary>The barrier did not open, and the participant is no longer waiting at it.</summary>
 public sealed record BarrierIncompleteProblem : Problem
 {
-    /// <summary>With barrier-incomplete: the names of those who were there, the caller's participant included.</summary>
+    /// <summary>The names of the participants that had arrived, including the caller.</summary>
     public IReadOnlyList<string>? Arrived { get; init; }
 
-    /// <summary>With barrier-incomplete: how many were wanted.</summary>
+    /// <summary>The number of participants needed to open the barrier.</summary>
     public long? Parties { get; init; }
 }

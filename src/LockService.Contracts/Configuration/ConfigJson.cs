@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Configuration;
 
-/// <summary>The messages about configuration.</summary>
+/// <summary>JSON serialization metadata for the configuration types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ConfigReply))]
 [JsonSerializable(typeof(ConfigListReply))]

@@ -1,16 +1,16 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Configuration;
 
-/// <summary>A version of a configuration key.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Version">Counts from 1 for the key's life.</param>
-/// <param name="Size">The body's bytes.</param>
-/// <param name="ContentType">What the body is.</param>
-/// <param name="ModifiedAt">When the version was put; for people to read.</param>
-/// <param name="ModifiedBy">Who put it: the caller's name or address.</param>
-/// <param name="Comment">Why; left out if nothing was said.</param>
+/// <summary>The metadata of one version of a configuration key.</summary>
+/// <param name="Key">The key's name.</param>
+/// <param name="Version">The version number. It starts at 1 when the key is created and increases with every write.</param>
+/// <param name="Size">The size of the value in bytes.</param>
+/// <param name="ContentType">The media type of the value.</param>
+/// <param name="ModifiedAt">When this version was written (wall-clock time, for display).</param>
+/// <param name="ModifiedBy">The principal that wrote this version, or the client's IP address if it was not authenticated.</param>
+/// <param name="Comment">The comment that was sent with this version. Omitted if there was none.</param>
 public sealed record ConfigReply(
     [property: Required] string Key,
     [property: Required] long Version,
@@ -22,19 +22,20 @@ public sealed record ConfigReply(
 );
 
 /// <summary>
-/// A configuration key in a list, and in the events `set` and `resync`. Of `value`, `text` and `base64` it has one if values were asked for, and else none.
+/// A configuration key as it appears in lists and in the `set` and `resync` events. If values were requested, one of `value`, `text` and
+/// `base64` holds the value.
 /// </summary>
-/// <param name="Key">The key.</param>
-/// <param name="Version">Counts from 1 for the key's life.</param>
-/// <param name="Size">The body's bytes.</param>
-/// <param name="ContentType">What the body is.</param>
-/// <param name="ModifiedAt">When the version was put; for people to read.</param>
-/// <param name="ModifiedBy">Who put it: the caller's name or address.</param>
-/// <param name="Comment">Why; left out if nothing was said.</param>
-/// <param name="Etag">The key's entity tag, as `ETag` gives it: for `If-Match`.</param>
-/// <param name="Value">The body, if it is JSON.</param>
-/// <param name="Text">The body, if it is other text in UTF-8, or JSON that is nested too deeply to stand in an answer.</param>
-/// <param name="Base64">The body, if it is neither.</param>
+/// <param name="Key">The key's name.</param>
+/// <param name="Version">The version number. It starts at 1 when the key is created and increases with every write.</param>
+/// <param name="Size">The size of the value in bytes.</param>
+/// <param name="ContentType">The media type of the value.</param>
+/// <param name="ModifiedAt">When this version was written (wall-clock time, for display).</param>
+/// <param name="ModifiedBy">The principal that wrote this version, or the client's IP address if it was not authenticated.</param>
+/// <param name="Comment">The comment that was sent with this version. Omitted if there was none.</param>
+/// <param name="Etag">The key's `ETag`. Send it in `If-Match` to make a write conditional.</param>
+/// <param name="Value">The value, if it is JSON.</param>
+/// <param name="Text">The value, if it is UTF-8 text other than JSON, or JSON that is nested too deeply to embed in a response.</param>
+/// <param name="Base64">The value in Base64, if it is neither JSON nor UTF-8 text.</param>
 public sealed record ConfigItem(
     [property: Required] string Key,
     [property: Required] long Version,
@@ -49,20 +50,24 @@ public sealed record ConfigItem(
     string? Base64
 );
 
-/// <summary>A page of configuration keys, all as they were at one moment.</summary>
-/// <param name="Items">The keys in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <summary>A page of configuration keys, read as one consistent snapshot.</summary>
+/// <param name="Items">The keys, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record ConfigListReply(
     [property: Required] IReadOnlyList<ConfigItem> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
-/// <summary>The versions of a configuration key that are kept.</summary>
-/// <param name="Items">The last 20 at least, newest first.</param>
+/// <summary>The retained versions of a configuration key.</summary>
+/// <param name="Items">The versions, newest first. At least the last 20 are retained.</param>
 public sealed record ConfigHistoryReply([property: Required] IReadOnlyList<ConfigReply> Items);
 
-/// <summary>Tells that a configuration key is gone; the data of the event `removed`, too.</summary>
-/// <param name="Key">The key that is gone.</param>
+/// <summary>Reports that a configuration key was deleted. It is also the data of the `removed` event.</summary>
+/// <param name="Key">The name of the deleted key.</param>
 public sealed record ConfigRemovedReply([property: Required] string Key);

@@ -1,24 +1,11 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Configuration;
 
-/// <summary>Which version of a configuration key is to be the newest one.</summary>
-public sealed record RollbackRequest : ICheckedRequest
+/// <summary>A request to restore an earlier version of a configuration key.</summary>
+public sealed record RollbackRequest
 {
-    /// <summary>A version that is kept; the history tells.</summary>
-    [Required]
+    /// <summary>The version to restore. It must still be listed in the key's history.</summary>
+    [Required, Range(1, long.MaxValue)]
     public long? Version { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (Version is not { } version)
-        {
-            errors.Add("version", "is required.");
-        }
-        else
-        {
-            errors.RequireRange("version", version, 1, long.MaxValue);
-        }
-    }
 }

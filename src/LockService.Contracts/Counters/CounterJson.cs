@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Counters;
 
-/// <summary>The messages about counters.</summary>
+/// <summary>JSON serialization metadata for the counter types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(IncrementRequest))]
 [JsonSerializable(typeof(IncrementReply))]

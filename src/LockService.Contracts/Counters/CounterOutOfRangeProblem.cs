@@ -1,17 +1,18 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Counters;
 
-/// <summary>The codes of the problems that only counters have.</summary>
+/// <summary>Error codes specific to counters.</summary>
 public static class CounterErrorCodes
 {
     /// <summary>
-    /// 409. The increment would leave the bounds it names, or 64 bits; the counter is unchanged. Told as <see cref="CounterOutOfRangeProblem"/>.
+    /// 409. The increment would take the counter outside `min` and `max` or overflow 64 bits, or a read did not find the value in the
+    /// requested range. The counter is unchanged. The body is a <see cref="CounterOutOfRangeProblem"/>.
     /// </summary>
     public const string OutOfRange = "counter-out-of-range";
 }
 
-/// <summary>The counter would leave its range.</summary>
+/// <summary>The counter is, or would be, outside the requested range.</summary>
 public sealed record CounterOutOfRangeProblem : Problem
 {
-    /// <summary>With counter-out-of-range: the counter's present, unchanged value.</summary>
+    /// <summary>The counter's current value, which the request did not change.</summary>
     public long? Value { get; init; }
 }

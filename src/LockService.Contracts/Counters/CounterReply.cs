@@ -1,12 +1,12 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Counters;
 
-/// <summary>A counter.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Version">Rises with every change; also the ETag.</param>
-/// <param name="ModifiedAt">When it was last changed; for people to read.</param>
+/// <summary>The state of a counter.</summary>
+/// <param name="Name">The counter's name.</param>
+/// <param name="Value">The current value, a signed 64-bit integer.</param>
+/// <param name="Version">A number that increases with every change. It is also the counter's `ETag`.</param>
+/// <param name="ModifiedAt">When the counter was last changed (wall-clock time, for display).</param>
 public sealed record CounterReply(
     [property: Required] string Name,
     [property: Required] long Value,
@@ -14,8 +14,8 @@ public sealed record CounterReply(
     [property: Required] DateTimeOffset ModifiedAt
 );
 
-/// <summary>What an increment did.</summary>
-/// <param name="Name">The counter.</param>
-/// <param name="Value">The value after it.</param>
-/// <param name="Previous">The value before it.</param>
+/// <summary>The result of an increment.</summary>
+/// <param name="Name">The counter's name.</param>
+/// <param name="Value">The value after the increment.</param>
+/// <param name="Previous">The value before the increment.</param>
 public sealed record IncrementReply([property: Required] string Name, [property: Required] long Value, [property: Required] long Previous);

@@ -1,30 +1,34 @@
 using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Counters;
 
-/// <summary>What to add to a counter. Every member may be left out.</summary>
-public sealed record IncrementRequest : ICheckedRequest
+/// <summary>A request to increment a counter. All fields are optional.</summary>
+public sealed record IncrementRequest : IValidatableObject
 {
-    /// <summary>What to add; may be negative or zero. `by: n` reserves the block `previous + 1` to `value`.</summary>
+    /// <summary>
+    /// The amount to add; it may be negative or zero. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`.
+    /// </summary>
     [DefaultValue(1L)]
     public long By { get; set; } = 1;
 
-    /// <summary>The smallest value that the counter may get; that of 64 bits if left out.</summary>
+    /// <summary>The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.</summary>
     public long Min { get; set; } = long.MinValue;
 
-    /// <summary>The largest value that the counter may get; that of 64 bits if left out.</summary>
+    /// <summary>The highest allowed result. If omitted, the maximum of a signed 64-bit integer.</summary>
     public long Max { get; set; } = long.MaxValue;
 
-    /// <summary>The value before the first increment of a counter that does not exist.</summary>
+    /// <summary>The value to start from if the counter does not exist yet.</summary>
     [DefaultValue(0L)]
     public long Initial { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         if (Min > Max)
         {
-            errors.Add("min", "must not be greater than max.");
+            yield return ValidationErrors.For(nameof(Min), $"must not be greater than max ({Max}), but is {Min}.");
         }
     }
 }

@@ -1,20 +1,11 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Counters;
 
-/// <summary>What to set a counter to.</summary>
-public sealed record SetCounterRequest : ICheckedRequest
+/// <summary>A request to set a counter's value.</summary>
+public sealed record SetCounterRequest
 {
     /// <summary>The new value.</summary>
     [Required]
     public long? Value { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (Value is null)
-        {
-            errors.Add("value", "is required.");
-        }
-    }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Dapr;
 
-/// <summary>The messages of Dapr's lock API.</summary>
+/// <summary>JSON serialization metadata for the types of the Dapr-compatible lock API.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(DaprLockRequest))]
 [JsonSerializable(typeof(DaprLockReply))]

@@ -1,11 +1,11 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Dapr;
 
-/// <summary>Whether a program of Dapr got a lock.</summary>
-/// <param name="Success">False if the resource is locked, be it by the same owner.</param>
+/// <summary>The result of a Dapr lock request.</summary>
+/// <param name="Success">True if the lock was acquired. False if it is already held, even by the same owner.</param>
 public sealed record DaprLockReply([property: Required] bool Success);
 
-/// <summary>What became of an unlock.</summary>
-/// <param name="Status">0: it is unlocked. 1: it was not locked. 2: another owner has it.</param>
+/// <summary>The result of a Dapr unlock request.</summary>
+/// <param name="Status">0: the lock was released. 1: the lock was not held. 2: another owner holds the lock.</param>
 public sealed record DaprUnlockReply([property: Required] int Status);

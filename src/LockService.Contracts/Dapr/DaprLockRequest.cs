@@ -1,50 +1,35 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Dapr;
 
-/// <summary>What a program of Dapr wants to lock.</summary>
-public sealed record DaprLockRequest : ICheckedRequest
+/// <summary>A lock request in the format of Dapr's distributed lock API.</summary>
+public sealed record DaprLockRequest
 {
     private const long MaxExpirySeconds = LeaseLimits.MaxTtlMs / 1000;
 
-    /// <summary>The resource. The store, a colon and this are the name of the lock, and must make one.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1)]
+    /// <summary>The resource to lock. The lock is named `store:resourceId`, which must be a valid resource name.</summary>
+    [Required, Text(ResourceNames.MaxLength)]
     public string? ResourceId { get; set; }
 
-    /// <summary>Who locks it. Whoever knows this name can unlock: take a new one for each lock.</summary>
-    [Required, StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lock's owner. The same value is needed to unlock, so use a new unique value for each lock request.</summary>
+    [Required, Text(AcquireRequest.MaxOwnerLength)]
     public string? LockOwner { get; set; }
 
-    /// <summary>After how many seconds the lock ends by itself.</summary>
+    /// <summary>The number of seconds after which the lock expires.</summary>
     [Required, Range(1, MaxExpirySeconds)]
     public long? ExpiryInSeconds { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        DaprUnlockRequest.Check(errors, ResourceId, LockOwner);
-        errors.RequireRange("expiryInSeconds", ExpiryInSeconds ?? 0, 1, MaxExpirySeconds);
-    }
 }
 
-/// <summary>What a program of Dapr wants to unlock.</summary>
-public sealed record DaprUnlockRequest : ICheckedRequest
+/// <summary>An unlock request in the format of Dapr's distributed lock API.</summary>
+public sealed record DaprUnlockRequest
 {
-    /// <summary>The resource.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1)]
+    /// <summary>The resource to unlock.</summary>
+    [Required, Text(ResourceNames.MaxLength)]
     public string? ResourceId { get; set; }
 
-    /// <summary>Who locked it.</summary>
-    [Required, StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The `lockOwner` that was sent with the lock request.</summary>
+    [Required, Text(AcquireRequest.MaxOwnerLength)]
     public string? LockOwner { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => Check(errors, ResourceId, LockOwner);
-
-    /// <summary>What both requests have. Whether the resource makes a name depends on the store, which is not known here.</summary>
-    internal static void Check(RequestErrors errors, string? resourceId, string? lockOwner)
-    {
-        errors.RequireText("resourceId", resourceId ?? "", ResourceNames.MaxLength);
-        errors.RequireText("lockOwner", lockOwner ?? "", AcquireRequest.MaxOwnerLength);
-    }
 }

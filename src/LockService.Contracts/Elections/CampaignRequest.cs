@@ -1,66 +1,49 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>Who stands in an election, and how.</summary>
+/// <summary>A request to become the leader of an election.</summary>
 public sealed record CampaignRequest : IWaitingRequest
 {
-    /// <summary>The most bytes that a value may have as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of a leader's value, in bytes of UTF-8 JSON.</summary>
     public const int MaxValueBytes = 4096;
 
-    /// <summary>Who stands. A candidate that campaigns twice stands twice.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The candidate's name. Names are not deduplicated: two campaigns with the same name are two candidates.</summary>
+    [Required, Name]
     public string Candidate { get; set; } = "";
 
-    /// <summary>What everybody sees of the candidate while it leads, its address for instance: any JSON value of at most 4 KiB.</summary>
+    /// <summary>A value to publish while this candidate is the leader, such as its address: any JSON value of at most 4 KiB.</summary>
+    [MaxJsonBytes(MaxValueBytes)]
     public JsonText Value { get; set; }
 
-    /// <summary>How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer.</summary>
+    /// <summary>
+    /// The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`,
+    /// counted from when you sent this request.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
     /// <summary>
-    /// The lease with which you lead already, if you have restarted for instance: you lead on at once, with the new `value` and the same term, for `ttlMs` but never for
-    /// less than you have. The other members do not count then. If the lease has ended, you are told `lease-lost`: campaign anew without it.
+    /// The id of a leadership lease that you already hold, for example from before a restart. You remain the leader with the same term and
+    /// the new `value`, and the lease is renewed for `ttlMs` but never shortened. The other fields are ignored. If the lease has ended, the
+    /// request fails with `lease-lost`; campaign again without `leaseId`.
     /// </summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    [LeaseId]
     public string? LeaseId { get; set; }
 
-    /// <summary>How long to stand if there is a leader; 0 to be refused at once. Advised: 50 s or less behind proxies.</summary>
+    /// <summary>
+    /// How long to wait for leadership if another candidate is the leader, in milliseconds. With 0 the request fails immediately. Use
+    /// 50,000 or less behind a proxy.
+    /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
     /// <summary>
-    /// The highest leads first, and within each first come, first served. Whoever has stood longest is next after nine of a higher priority.
+    /// Candidates with a higher priority are elected first, and candidates with equal priority in arrival order. To prevent starvation, the
+    /// longest-waiting candidate is next after it has been overtaken nine times.
     /// </summary>
     [Range(0, LeaseLimits.MaxPriority), DefaultValue(0)]
     public long Priority { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (!ResourceNames.IsValid(Candidate))
-        {
-            errors.Add("candidate", Candidate.Length == 0 ? "is required." : ResourceNames.Rule);
-        }
-
-        if (LeaseId is not null)
-        {
-            errors.RequireLeaseId("leaseId", LeaseId);
-        }
-
-        CheckValue(errors, Value);
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange("priority", Priority, 0, LeaseLimits.MaxPriority);
-    }
-
-    internal static void CheckValue(RequestErrors errors, JsonText value)
-    {
-        if (value.Utf8.Length > MaxValueBytes)
-        {
-            errors.Add("value", $"must have at most {MaxValueBytes} bytes as JSON in UTF-8, but has {value.Utf8.Length}.");
-        }
-    }
 }

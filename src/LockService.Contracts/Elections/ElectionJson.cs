@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>The messages about elections.</summary>
+/// <summary>JSON serialization metadata for the election types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(CampaignRequest))]
 [JsonSerializable(typeof(ProclaimRequest))]

@@ -1,24 +1,29 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>Who leads and who stands. An election that nobody ever stood in looks like one without a leader.</summary>
-/// <param name="Name">The election.</param>
-/// <param name="Leader">Who leads; null if nobody does.</param>
-/// <param name="Candidates">The first 100 of those who stand, in the order in which they will lead.</param>
+/// <summary>
+/// The leader and the waiting candidates of an election. An election that was never used is reported as having no leader.
+/// </summary>
+/// <param name="Name">The election's name.</param>
+/// <param name="Leader">The current leader, or null if there is none.</param>
+/// <param name="Candidates">The first 100 waiting candidates, in the order in which they will be elected.</param>
 public sealed record ElectionReply(
     [property: Required] string Name,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] LeaderReply? Leader,
     [property: Required] IReadOnlyList<string> Candidates
 );
 
-/// <summary>A leader as everybody sees it.</summary>
-/// <param name="Candidate">Who leads.</param>
-/// <param name="Value">What it wants others to see.</param>
-/// <param name="Term">Rises with every leader; also its fencing token.</param>
-/// <param name="ElectedAt">Since when; for people to read.</param>
-/// <param name="RemainingMs">About how much is left of its lease; null for a leader that was elected past this service.</param>
+/// <summary>The publicly visible information about a leader.</summary>
+/// <param name="Candidate">The leader's candidate name.</param>
+/// <param name="Value">The value that the leader publishes.</param>
+/// <param name="Term">The leader's term, which is also its fencing token. Each new leader has a higher term.</param>
+/// <param name="ElectedAt">When the leader was elected (wall-clock time, for display).</param>
+/// <param name="RemainingMs">
+/// The approximate time left on the leader's lease, in milliseconds. Null for a leader that was elected directly in ZooKeeper, bypassing
+/// this service.
+/// </param>
 public sealed record LeaderReply(
     [property: Required] string Candidate,
     [property: Required] JsonText Value,
@@ -28,18 +33,22 @@ public sealed record LeaderReply(
 );
 
 /// <summary>A page of elections that have a leader.</summary>
-/// <param name="Items">The elections in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <param name="Items">The elections, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record ElectionListReply(
     [property: Required] IReadOnlyList<ElectionReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
-/// <summary>The data of an event of an election, except `resync`, whose data is the election's state.</summary>
-/// <param name="Name">The election.</param>
-/// <param name="Candidate">Who leads, or led.</param>
-/// <param name="Value">What it wants others to see: for `elected` and `proclaimed`.</param>
-/// <param name="Term">Its term.</param>
+/// <summary>The data of an election event. The `resync` event carries the election's state instead.</summary>
+/// <param name="Name">The election's name.</param>
+/// <param name="Candidate">The candidate that is or was the leader.</param>
+/// <param name="Value">The value that the leader publishes. Present in `elected` and `proclaimed` events.</param>
+/// <param name="Term">The leader's term.</param>
 public sealed record ElectionEventReply([property: Required] string Name, string? Candidate, JsonText? Value, long? Term);

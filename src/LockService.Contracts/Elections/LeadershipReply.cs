@@ -1,18 +1,30 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>A leader's lease.</summary>
-/// <param name="Name">The election.</param>
-/// <param name="Candidate">Who leads.</param>
-/// <param name="Value">What everybody sees of it.</param>
-/// <param name="Term">Rises with every leader. Whoever takes commands from leaders refuses those of an older term.</param>
-/// <param name="LeaseId">The secret that renews the lease, changes the value and resigns. Nobody else is shown it.</param>
-/// <param name="FencingToken">The term under the name that it has in all leases.</param>
-/// <param name="TtlMs">The lease ends this long after the request was sent that granted or last renewed it, plus `waitedMs`.</param>
-/// <param name="WaitedMs">How much of the request's duration was waiting, rounded down; 0 for everything but a campaign.</param>
-/// <param name="AcquiredAt">When the candidate was elected; for people to read, never for safety.</param>
-/// <param name="ExpiresAt">When the lease ends if it is not renewed; for people to read, never for safety.</param>
+/// <summary>The lease of an election's leader.</summary>
+/// <param name="Name">The election's name.</param>
+/// <param name="Candidate">The leader's candidate name.</param>
+/// <param name="Value">The value that the leader publishes.</param>
+/// <param name="Term">
+/// The leader's term. Each new leader has a higher term, so a recipient of the leader's commands can reject those of an earlier leader.
+/// </param>
+/// <param name="LeaseId">
+/// The lease id, needed to renew, proclaim and resign. Keep it secret; the service does not show it to other clients.
+/// </param>
+/// <param name="FencingToken">The same number as `term`, under the name that all other leases use.</param>
+/// <param name="TtlMs">
+/// The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request that
+/// granted or last renewed it.
+/// </param>
+/// <param name="WaitedMs">
+/// How long the request waited before the election, in milliseconds, rounded down. Always 0 for renew and proclaim.
+/// </param>
+/// <param name="AcquiredAt">When the candidate was elected (wall-clock time, for display).</param>
+/// <param name="ExpiresAt">
+/// When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop
+/// work.
+/// </param>
 public sealed record LeadershipReply(
     [property: Required] string Name,
     [property: Required] string Candidate,

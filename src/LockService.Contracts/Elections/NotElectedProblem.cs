@@ -1,18 +1,20 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>The codes of the problems that only elections have.</summary>
+/// <summary>Error codes specific to elections.</summary>
 public static class ElectionErrorCodes
 {
-    /// <summary>409. Another candidate leads, and the time to stand is zero or has run out. Told as <see cref="NotElectedProblem"/>.</summary>
+    /// <summary>
+    /// 409. Another candidate is the leader, and `waitMs` was 0 or has elapsed. The body is a <see cref="NotElectedProblem"/>.
+    /// </summary>
     public const string NotElected = "not-elected";
 }
 
-/// <summary>The candidate was not elected. It never led, and stands no longer.</summary>
+/// <summary>The candidate was not elected. It never became the leader and is no longer waiting.</summary>
 public sealed record NotElectedProblem : Problem
 {
-    /// <summary>With not-elected: who leads; null if nobody did at that moment.</summary>
+    /// <summary>The current leader, or null if there was none at that moment.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public LeaderReply? Leader { get; init; }
 }

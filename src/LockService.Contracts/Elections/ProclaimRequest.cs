@@ -1,27 +1,16 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>A leader's new value.</summary>
-public sealed record ProclaimRequest : ICheckedRequest
+/// <summary>A request to change the value that the leader publishes.</summary>
+public sealed record ProclaimRequest
 {
-    /// <summary>The secret from the answer to campaign.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id returned by campaign.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>What everybody sees of the leader from now on: any JSON value of at most 4 KiB, null included.</summary>
-    [Required]
+    /// <summary>The new value: any JSON value of at most 4 KiB, including null.</summary>
+    [Required, MaxJsonBytes(CampaignRequest.MaxValueBytes)]
     public JsonText Value { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        if (Value.IsMissing)
-        {
-            errors.Add("value", "is required.");
-        }
-
-        CampaignRequest.CheckValue(errors, Value);
-    }
 }

@@ -1,25 +1,19 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Elections;
 
-/// <summary>Which lead to give back, and to whom.</summary>
-public sealed record ResignRequest : ICheckedRequest
+/// <summary>A request to give up leadership.</summary>
+public sealed record ResignRequest
 {
-    /// <summary>The secret from the answer to campaign.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id returned by campaign.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>The candidate that is to lead next, if it stands. The first in the queue is next if it does not, or if this is left out.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>
+    /// The candidate that should become the next leader. If this is omitted or that candidate is not waiting, the first waiting candidate
+    /// is elected.
+    /// </summary>
+    [Name]
     public string? Successor { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        if (Successor is not null && !ResourceNames.IsValid(Successor))
-        {
-            errors.Add("successor", ResourceNames.Rule);
-        }
-    }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Fences;
 
-/// <summary>The messages about fences.</summary>
+/// <summary>JSON serialization metadata for the fence types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(PassRequest))]
 [JsonSerializable(typeof(FenceReply))]

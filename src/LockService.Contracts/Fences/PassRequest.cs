@@ -1,24 +1,11 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Fences;
 
-/// <summary>Who wants to write to a resource.</summary>
-public sealed record PassRequest : ICheckedRequest
+/// <summary>A request to check a fencing token against a fence before writing to the resource that it protects.</summary>
+public sealed record PassRequest
 {
-    /// <summary>The fencing token of the caller's lease.</summary>
-    [Required]
+    /// <summary>The fencing token of your lease.</summary>
+    [Required, Range(0, long.MaxValue)]
     public long? FencingToken { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (FencingToken is not { } token)
-        {
-            errors.Add("fencingToken", "is required.");
-        }
-        else
-        {
-            errors.RequireRange("fencingToken", token, 0, long.MaxValue);
-        }
-    }
 }

@@ -1,15 +1,18 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Fences;
 
-/// <summary>The codes of the problems that only fences have.</summary>
+/// <summary>Error codes specific to fences.</summary>
 public static class FenceErrorCodes
 {
-    /// <summary>409. A higher token has passed before: the caller's lease is over, and another holder is at work. Told as <see cref="StaleTokenProblem"/>.</summary>
+    /// <summary>
+    /// 409. A higher fencing token has already passed the fence, so a newer holder has taken over. The body is a
+    /// <see cref="StaleTokenProblem"/>.
+    /// </summary>
     public const string StaleToken = "stale-token";
 }
 
-/// <summary>The token is too old to pass.</summary>
+/// <summary>The fencing token is lower than one that has already passed the fence.</summary>
 public sealed record StaleTokenProblem : Problem
 {
-    /// <summary>With stale-token: the highest token that passed.</summary>
+    /// <summary>The highest fencing token that has passed the fence.</summary>
     public long? Highest { get; init; }
 }

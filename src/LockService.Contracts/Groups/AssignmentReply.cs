@@ -1,13 +1,18 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Groups;
 
-/// <summary>What a member is to work on. Each partition is one member's at a time, like an exclusive lock.</summary>
-/// <param name="Generation">Rises with every change of the assignment. Of two answers that overtake each other the one with the higher number counts.</param>
-/// <param name="Partitions">Into how many partitions the work is divided.</param>
-/// <param name="Assigned">What the member is to work on, for as long as its lease lasts.</param>
-/// <param name="Revoked">What it is to stop working on, and then to send back as `released`. Nobody else gets it before.</param>
-/// <param name="SyncAfterMs">Within what time to ask again.</param>
+/// <summary>The partitions assigned to a group member. A partition has at most one owner at a time, like an exclusive lock.</summary>
+/// <param name="Generation">
+/// A number that increases with every change of the assignment. If responses arrive out of order, use the one with the higher generation.
+/// </param>
+/// <param name="Partitions">The total number of partitions.</param>
+/// <param name="Assigned">The partitions that the member should work on while its lease is valid.</param>
+/// <param name="Revoked">
+/// The partitions that the member must stop working on and then send in `released`. They are not reassigned until it does so or loses its
+/// lease.
+/// </param>
+/// <param name="SyncAfterMs">The time within which the member should request its assignment again, in milliseconds.</param>
 public sealed record AssignmentReply(
     [property: Required] long Generation,
     [property: Required] int Partitions,
@@ -16,7 +21,9 @@ public sealed record AssignmentReply(
     [property: Required] long SyncAfterMs
 );
 
-/// <summary>A partition as a member has it.</summary>
-/// <param name="Partition">Its number, from 0.</param>
-/// <param name="FencingToken">Higher than all tokens with which anybody had it before.</param>
+/// <summary>A partition that a member owns.</summary>
+/// <param name="Partition">The partition number, starting at 0.</param>
+/// <param name="FencingToken">
+/// The fencing token of this assignment. It is higher than the tokens of all earlier owners of the partition.
+/// </param>
 public sealed record AssignedPartition([property: Required] int Partition, [property: Required] long FencingToken);

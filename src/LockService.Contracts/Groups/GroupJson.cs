@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Groups;
 
-/// <summary>The messages about groups.</summary>
+/// <summary>JSON serialization metadata for the group types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(JoinRequest))]
 [JsonSerializable(typeof(RenewMemberRequest))]

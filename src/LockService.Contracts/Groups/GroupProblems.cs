@@ -1,18 +1,21 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Groups;
 
-/// <summary>The codes of the problems that only groups have.</summary>
+/// <summary>Error codes specific to groups.</summary>
 public static class GroupErrorCodes
 {
-    /// <summary>409. There are not as many members as asked for, and the time to wait is zero or has run out. Told as <see cref="TooFewMembersProblem"/>.</summary>
+    /// <summary>
+    /// 409. The group has fewer members than requested, and `waitMs` was 0 or has elapsed. The body is a
+    /// <see cref="TooFewMembersProblem"/>.
+    /// </summary>
     public const string TooFewMembers = "too-few-members";
 
-    /// <summary>409. The group has as many members as it may; nothing was done.</summary>
+    /// <summary>409. The group has reached its maximum number of members. The request was not applied.</summary>
     public const string Full = "group-full";
 }
 
-/// <summary>There are fewer members than asked for.</summary>
+/// <summary>The group has fewer members than requested.</summary>
 public sealed record TooFewMembersProblem : Problem
 {
-    /// <summary>With too-few-members: the names of those who are there.</summary>
+    /// <summary>The names of the current members.</summary>
     public IReadOnlyList<string>? Present { get; init; }
 }

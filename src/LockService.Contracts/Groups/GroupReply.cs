@@ -1,24 +1,24 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Groups;
 
-/// <summary>Who is there. A group that nobody ever joined looks like one that everybody has left.</summary>
-/// <param name="Name">The group.</param>
-/// <param name="Generation">Rises with every change of the members, not always by one, and never falls.</param>
-/// <param name="Members">The members in the order of their names.</param>
+/// <summary>The members of a group. A group that was never used is reported as empty.</summary>
+/// <param name="Name">The group's name.</param>
+/// <param name="Generation">A number that increases with every membership change, not always by one. It never decreases.</param>
+/// <param name="Members">The members, sorted by name.</param>
 public sealed record GroupReply(
     [property: Required] string Name,
     [property: Required] long Generation,
     [property: Required] IReadOnlyList<GroupMemberReply> Members
 );
 
-/// <summary>A member as everybody sees it.</summary>
-/// <param name="Member">Its name.</param>
-/// <param name="Data">What it wants others to see.</param>
-/// <param name="Weight">How much of the group's work it gets, compared with others.</param>
-/// <param name="JoinedAt">Since when; for people to read.</param>
-/// <param name="RemainingMs">About how much is left of its lease.</param>
+/// <summary>The publicly visible information about a group member.</summary>
+/// <param name="Member">The member's name.</param>
+/// <param name="Data">The data that the member publishes.</param>
+/// <param name="Weight">The member's share of the partitions, relative to the weights of the other members.</param>
+/// <param name="JoinedAt">When the member joined (wall-clock time, for display).</param>
+/// <param name="RemainingMs">The approximate time left on the member's lease, in milliseconds.</param>
 public sealed record GroupMemberReply(
     [property: Required] string Member,
     [property: Required] JsonText Data,
@@ -28,20 +28,22 @@ public sealed record GroupMemberReply(
 );
 
 /// <summary>A page of groups that have members.</summary>
-/// <param name="Items">The groups in the order of their names, each with its first 100 members.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <param name="Items">The groups, sorted by name, each with its first 100 members.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
 public sealed record GroupListReply(
     [property: Required] IReadOnlyList<GroupReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
     IReadOnlyList<string>? Prefixes = null
 );
 
-/// <summary>The data of an event of a group, except `resync`, whose data is the group's state.</summary>
-/// <param name="Name">The group.</param>
-/// <param name="Member">Who joined, changed or left.</param>
-/// <param name="Data">What it wants others to see.</param>
-/// <param name="Weight">How much of the group's work it gets, compared with others.</param>
+/// <summary>The data of a group event. The `resync` event carries the group's state instead.</summary>
+/// <param name="Name">The group's name.</param>
+/// <param name="Member">The name of the member that joined, was updated, left or expired.</param>
+/// <param name="Data">The data that the member publishes.</param>
+/// <param name="Weight">The member's share of the partitions, relative to the weights of the other members.</param>
 public sealed record GroupEventReply(
     [property: Required] string Name,
     [property: Required] string Member,

@@ -1,73 +1,52 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Groups;
 
-/// <summary>Who joins a group.</summary>
-public sealed record JoinRequest : ICheckedRequest
+/// <summary>A request to join a group.</summary>
+public sealed record JoinRequest
 {
-    /// <summary>The most bytes that a member's data may have as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of a member's data, in bytes of UTF-8 JSON.</summary>
     public const int MaxDataBytes = 4096;
 
-    /// <summary>The largest weight.</summary>
+    /// <summary>The maximum weight of a member.</summary>
     public const int MaxWeight = 1_000;
 
-    /// <summary>Who joins: one process at a time, which keeps its name when it restarts.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The member's name. Give each process its own name, and keep the name across restarts.</summary>
+    [Required, Name]
     public string Member { get; set; } = "";
 
-    /// <summary>What everybody sees of the member, its address for instance: any JSON value of at most 4 KiB.</summary>
+    /// <summary>Data to publish to readers of the group, such as the member's address: any JSON value of at most 4 KiB.</summary>
+    [MaxJsonBytes(MaxDataBytes)]
     public JsonText Data { get; set; }
 
-    /// <summary>How much of the group's work the member gets, compared with others.</summary>
+    /// <summary>The member's share of the partitions, relative to the weights of the other members.</summary>
     [Range(1, MaxWeight), DefaultValue(1)]
     public int Weight { get; set; } = 1;
 
-    /// <summary>How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer.</summary>
+    /// <summary>
+    /// The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`,
+    /// counted from when you sent this request.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (!ResourceNames.IsValid(Member))
-        {
-            errors.Add("member", Member.Length == 0 ? "is required." : ResourceNames.Rule);
-        }
-
-        CheckData(errors, Data);
-        errors.RequireRange("weight", Weight, 1, MaxWeight);
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-    }
-
-    internal static void CheckData(RequestErrors errors, JsonText data)
-    {
-        if (data.Utf8.Length > MaxDataBytes)
-        {
-            errors.Add("data", $"must have at most {MaxDataBytes} bytes as JSON in UTF-8, but has {data.Utf8.Length}.");
-        }
-    }
 }
 
-/// <summary>Which member's lease to renew.</summary>
-public sealed record RenewMemberRequest : ICheckedRequest
+/// <summary>A request to renew a member's lease.</summary>
+public sealed record RenewMemberRequest
 {
-    /// <summary>The secret from the answer to join.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id returned by join.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>The lease from this request on; the present one's TTL if left out.</summary>
+    /// <summary>
+    /// The new time to live in milliseconds, counted from when you send this request. If omitted, the lease's current TTL is used.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? TtlMs { get; set; }
 
-    /// <summary>What everybody sees of the member from now on: any JSON value of at most 4 KiB. It stays as it is if this is left out or null.</summary>
+    /// <summary>New data to publish for the member: any JSON value of at most 4 KiB. If omitted or null, the data is unchanged.</summary>
+    [MaxJsonBytes(JoinRequest.MaxDataBytes)]
     public JsonText Data { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        errors.RequireRange("ttlMs", TtlMs ?? LeaseLimits.DefaultTtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        JoinRequest.CheckData(errors, Data);
-    }
 }

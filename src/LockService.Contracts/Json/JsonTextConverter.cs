@@ -7,14 +7,14 @@ using System.Text.Unicode;
 
 namespace LockService.Contracts.Json;
 
-/// <summary>Hands JSON through as it was written: numbers keep their digits, members their order, texts their escapes.</summary>
+/// <summary>Copies a JSON value verbatim, preserving number precision, field order and string escapes.</summary>
 internal sealed class JsonTextConverter : JsonConverter<JsonText>
 {
     public override bool HandleNull => true;
 
     public override JsonText Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
-        // The element's own options apply within the text: duplicate members are refused there, too.
+        // Deserializing as a JsonElement applies the serializer's options inside the value, so duplicate fields are rejected there too.
         var type = (JsonTypeInfo<JsonElement>)options.GetTypeInfo(typeof(JsonElement));
         byte[] text;
         try
@@ -23,7 +23,7 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
         }
         catch (InvalidOperationException)
         {
-            // A member's name has no characters to compare.
+            // The duplicate check throws this if a field name is not valid Unicode.
             throw NotUnicode();
         }
 
@@ -38,12 +38,13 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
             return;
         }
 
-        // What was read was validated then; a second time costs a pass over every body.
+        // The value was validated when it was read. Validating it again would cost another pass over every body.
         writer.WriteRawValue(value.Utf8.Span, skipInputValidation: true);
     }
 
     /// <summary>
-    /// Whether escapes of surrogates come in pairs. Half a pair is no character: whoever reads the text later, which is handed through, fails on it.
+    /// Checks that all escaped UTF-16 surrogates are paired. The text is stored verbatim, so a lone surrogate would break the JSON parser
+    /// of any client that reads it later.
     /// </summary>
     private static bool HasWholeSurrogates(ReadOnlySpan<byte> json)
     {
@@ -65,5 +66,5 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
         return !isSecondDue;
     }
 
-    private static JsonException NotUnicode() => new("must be Unicode, but has half of a surrogate pair, or bytes that are no UTF-8.");
+    private static JsonException NotUnicode() => new("must be valid Unicode, but contains an unpaired surrogate or invalid UTF-8.");
 }

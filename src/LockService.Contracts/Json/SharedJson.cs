@@ -3,11 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Contracts.Json;
 
-/// <summary>The messages that no resource has for itself.</summary>
+/// <summary>JSON serialization metadata for the types shared by several resources.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(RenewRequest))]
 [JsonSerializable(typeof(ReleaseRequest))]
-[JsonSerializable(typeof(ForgetRequest))]
 [JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(QuotaExceededProblem))]
 [JsonSerializable(typeof(ForbiddenProblem))]

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Contracts.Json;
 
-/// <summary>Times are RFC 3339 in UTC with exactly three decimals, so that they sort as text.</summary>
+/// <summary>Writes timestamps as RFC 3339 in UTC with exactly three fractional digits, so that they sort correctly as strings.</summary>
 internal sealed class TimestampConverter : JsonConverter<DateTimeOffset>
 {
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -14,7 +14,7 @@ internal sealed class TimestampConverter : JsonConverter<DateTimeOffset>
 
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
     {
-        // The round-trip format is written many times as fast as a custom one. It has seven decimals.
+        // The round-trip format is much faster than a custom format. It has seven fractional digits, so cut it after the third.
         const int ThreeDecimals = 23;
         Span<byte> text = stackalloc byte[32];
         Utf8Formatter.TryFormat(value.UtcDateTime, text, out _, 'O');

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Contracts.Json;
 
-/// <summary>Writes the values of an enumeration as words, such as <c>"until-acked"</c>, and reads no others.</summary>
+/// <summary>Serializes enum values as kebab-case strings, such as <c>"until-acked"</c>, and rejects any other representation.</summary>
 internal sealed class WordConverter<T> : JsonConverter<T>
     where T : struct, Enum
 {

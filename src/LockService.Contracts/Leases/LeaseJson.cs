@@ -1,11 +1,11 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Leases;
 
-/// <summary>The messages about leases of all kinds.</summary>
+/// <summary>JSON serialization metadata for the types that apply to leases of every kind.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(LeaseStateReply))]
-[JsonSerializable(typeof(BrokenLeaseReply))]
+[JsonSerializable(typeof(RevokedLeaseReply))]
 [JsonSerializable(typeof(RenewLeasesRequest))]
 [JsonSerializable(typeof(RenewLeasesReply))]
 [JsonSerializable(typeof(ReleaseLeasesRequest))]

@@ -1,20 +1,27 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Locks;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Leases;
 
-/// <summary>A lease that lasts.</summary>
-/// <param name="Kind">What is leased: `lock`, `multilock` for several at once, `election` for leadership, `semaphore` for permits, `group` for a member's place, or `once` for the turn to compute a value.</param>
-/// <param name="Names">The names of what is leased.</param>
-/// <param name="Owner">As given, or the caller's address.</param>
-/// <param name="Mode">How the lock is shared; not of a multilock, where each has its own, nor of permits.</param>
-/// <param name="FencingToken">Its token.</param>
-/// <param name="RemainingMs">About how much is left of it; for people to read, never for safety.</param>
-/// <param name="TtlMs">How long a renewal makes it last if it names no other time.</param>
-/// <param name="AcquiredAt">Since when; for people to read.</param>
-/// <param name="Metadata">What the owner wanted others to see.</param>
-/// <param name="Locks">The locks of a multilock, in the order of their names.</param>
-/// <param name="Permits">How many permits it is for.</param>
-/// <param name="Members">Of a pool: which members it is for.</param>
+/// <summary>The state of an active lease.</summary>
+/// <param name="Kind">
+/// What the lease is for: `lock`, `multilock` (several locks), `election` (leadership), `semaphore` (permits), `group` (membership) or
+/// `once` (the right to compute a value).
+/// </param>
+/// <param name="Names">The names of the leased resources.</param>
+/// <param name="Owner">The `owner` sent with the request, or the client's IP address if none was sent.</param>
+/// <param name="Mode">The lock mode. Omitted for semaphores, and for multi-locks, where each entry of `locks` has its own mode.</param>
+/// <param name="FencingToken">The lease's fencing token.</param>
+/// <param name="RemainingMs">
+/// The approximate time left on the lease, in milliseconds. For display only; use the TTL from your last renewal to decide when to stop
+/// work.
+/// </param>
+/// <param name="TtlMs">The lease's time to live in milliseconds, which a renewal uses if it omits `ttlMs`.</param>
+/// <param name="AcquiredAt">When the lease was granted (wall-clock time, for display).</param>
+/// <param name="Metadata">The metadata that the holder sent with its request.</param>
+/// <param name="Locks">For a multi-lock: its locks, sorted by name.</param>
+/// <param name="Permits">For a semaphore: the number of permits held.</param>
+/// <param name="Members">For a pool: the pool members held.</param>
 public sealed record LeaseStateReply(
     [property: Required] string Kind,
     [property: Required] IReadOnlyList<string> Names,

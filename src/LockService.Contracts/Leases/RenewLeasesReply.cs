@@ -1,26 +1,29 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Leases;
 
-/// <summary>What became of leases that were to be renewed.</summary>
-/// <param name="Renewed">Those that last.</param>
-/// <param name="Lost">The ids of those that have ended, were released, or never were: stop what they protected.</param>
+/// <summary>The result of renewing several leases.</summary>
+/// <param name="Renewed">The leases that were renewed.</param>
+/// <param name="Lost">The ids of the leases that have ended or never existed. Stop the work that they protected.</param>
 public sealed record RenewLeasesReply(
     [property: Required] IReadOnlyList<RenewedLeaseReply> Renewed,
     [property: Required] IReadOnlyList<string> Lost
 );
 
 /// <summary>A lease that was renewed.</summary>
-/// <param name="LeaseId">The lease.</param>
-/// <param name="TtlMs">It ends this long after the request was sent that renewed it.</param>
-/// <param name="ExpiresAt">When that is; for people to read, never for safety.</param>
+/// <param name="LeaseId">The lease id.</param>
+/// <param name="TtlMs">The lease's time to live in milliseconds, counted from when you sent the renewal.</param>
+/// <param name="ExpiresAt">
+/// When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop
+/// work.
+/// </param>
 public sealed record RenewedLeaseReply(
     [property: Required] string LeaseId,
     [property: Required] long TtlMs,
     [property: Required] DateTimeOffset ExpiresAt
 );
 
-/// <summary>What became of leases that were to be released.</summary>
-/// <param name="Released">How many were ended.</param>
-/// <param name="Lost">The ids of those that had ended before or never were.</param>
+/// <summary>The result of releasing several leases.</summary>
+/// <param name="Released">The number of leases released.</param>
+/// <param name="Lost">The ids of the leases that had already ended or never existed.</param>
 public sealed record ReleaseLeasesReply([property: Required] int Released, [property: Required] IReadOnlyList<string> Lost);

@@ -1,36 +1,29 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Leases;
 
-/// <summary>Which leases to renew.</summary>
-public sealed record RenewLeasesRequest : ICheckedRequest
+/// <summary>A request to renew several leases.</summary>
+public sealed record RenewLeasesRequest
 {
-    /// <summary>The most leases of one request.</summary>
+    /// <summary>The maximum number of leases in one request.</summary>
     public const int MaxLeases = 1_000;
 
-    /// <summary>The secrets from the answers that granted them: leases of any kinds, but for those on messages.</summary>
-    [Required, MinLength(1), MaxLength(MaxLeases)]
+    /// <summary>The lease ids. All kinds of lease are accepted except leases on queue messages.</summary>
+    [Required, Length(1, MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
-    /// <summary>The leases from this request on; the present TTL of each if left out.</summary>
+    /// <summary>
+    /// The new time to live in milliseconds, counted from when you send this request. If omitted, each lease keeps its current TTL.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? TtlMs { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseIds("leaseIds", LeaseIds, MaxLeases);
-        errors.RequireRange("ttlMs", TtlMs ?? LeaseLimits.DefaultTtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-    }
 }
 
-/// <summary>Which leases to end.</summary>
-public sealed record ReleaseLeasesRequest : ICheckedRequest
+/// <summary>A request to release several leases.</summary>
+public sealed record ReleaseLeasesRequest
 {
-    /// <summary>The secrets from the answers that granted them: leases of any kinds, but for those on messages.</summary>
-    [Required, MinLength(1), MaxLength(RenewLeasesRequest.MaxLeases)]
+    /// <summary>The lease ids. All kinds of lease are accepted except leases on queue messages.</summary>
+    [Required, Length(1, RenewLeasesRequest.MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => errors.RequireLeaseIds("leaseIds", LeaseIds, RenewLeasesRequest.MaxLeases);
 }

@@ -1,93 +1,82 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>What an acquisition asks for. Every member may be left out.</summary>
+/// <summary>A request to acquire a lock. All fields are optional.</summary>
 public sealed record AcquireRequest : IWaitingRequest
 {
-    /// <summary>The most bytes that the metadata may have as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of the metadata, in bytes of UTF-8 JSON.</summary>
     public const int MaxMetadataBytes = 4096;
 
-    /// <summary>The most characters that an owner may have.</summary>
+    /// <summary>The maximum length of an owner, in characters.</summary>
     public const int MaxOwnerLength = 200;
 
     /// <summary>
-    /// How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer.
+    /// The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`,
+    /// counted from when you sent this request.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
     /// <summary>
-    /// How long the lease can be renewed to last, from its grant on: renewals give less and less, and are then refused as `lease-lost`. A longer
-    /// `ttlMs` is shortened to it. For ever if left out.
+    /// The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at
+    /// this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? MaxHoldMs { get; set; }
 
     /// <summary>
-    /// A lease of your own on this very lock: you get it back, renewed for `ttlMs` but never to less than it has, with the same token. The lock
-    /// is not taken twice, and one release ends it. `mode` must be the lease's; the other members do not count then.
+    /// The id of a lease that you already hold on this lock. The service returns the same lease and fencing token, renewed for `ttlMs` but
+    /// never shortened. There is no hold count: one release ends the lease. `mode` must match the lease, and the other fields are ignored.
     /// </summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    [LeaseId]
     public string? LeaseId { get; set; }
 
-    /// <summary>How long to wait in the queue if the lock is not free; 0 to be refused at once. Advised: 50 s or less behind proxies.</summary>
+    /// <summary>
+    /// How long to wait if the lock is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy.
+    /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
     /// <summary>
-    /// The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority.
+    /// Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the
+    /// longest-waiting client is next after it has been overtaken nine times.
     /// </summary>
     [Range(0, LeaseLimits.MaxPriority), DefaultValue(0)]
     public long Priority { get; set; }
 
     /// <summary>
-    /// For how long nobody gets the lock if the lease ends otherwise than by its release: when it expires or is force-released. What its holder has sent to
-    /// resources that know nothing of fencing tokens has arrived by then.
+    /// How long the lock stays unavailable after this lease expires or is force-released, in milliseconds. The delay lets the old holder's
+    /// in-flight requests finish, which protects resources that cannot check fencing tokens. It does not apply after a normal release.
     /// </summary>
     [Range(0, LeaseLimits.MaxLockDelayMs), DefaultValue(0)]
     public long LockDelayMs { get; set; }
 
     /// <summary>
-    /// For how long after its grant nobody else gets the lock, although you have released it: for work that is to be done once, by callers whose clocks differ. A release
-    /// with `reopen` ends that. So does a lease that expires or is force-released, since the work may not have been done.
+    /// The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to
+    /// run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease
+    /// expires or is force-released, because the job may not have finished.
     /// </summary>
     [Range(0, LeaseLimits.MaxMinHoldMs), DefaultValue(0)]
     public long MinHoldMs { get; set; }
 
-    /// <summary>One exclusive holder, or any number of shared ones.</summary>
+    /// <summary>
+    /// `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock).
+    /// </summary>
     [DefaultValue("exclusive")]
     public LockMode Mode { get; set; }
 
-    /// <summary>Who asks, for people to read; not an identity. The caller's address if left out.</summary>
-    [StringLength(MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address.
+    /// </summary>
+    [Text(MaxOwnerLength)]
     public string? Owner { get; set; }
 
-    /// <summary>Texts that everybody may see who reads the lock; at most 4 KiB together, as JSON.</summary>
+    /// <summary>String key-value pairs that are visible to every client that can read the lock. At most 4 KiB as JSON.</summary>
+    [MaxJsonBytes(MaxMetadataBytes)]
     public IReadOnlyDictionary<string, string> Metadata { get; set; } = s_none;
 
     private static readonly Dictionary<string, string> s_none = [];
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange("priority", Priority, 0, LeaseLimits.MaxPriority);
-        errors.RequireRange("maxHoldMs", MaxHoldMs ?? LeaseLimits.MaxTtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("lockDelayMs", LockDelayMs, 0, LeaseLimits.MaxLockDelayMs);
-        errors.RequireRange("minHoldMs", MinHoldMs, 0, LeaseLimits.MaxMinHoldMs);
-        if (Owner is not null)
-        {
-            errors.RequireText("owner", Owner, MaxOwnerLength);
-        }
-
-        if (LeaseId is not null)
-        {
-            errors.RequireLeaseId("leaseId", LeaseId);
-        }
-
-        errors.RequireMetadata("metadata", Metadata, MaxMetadataBytes);
-    }
 }

@@ -1,33 +1,24 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>Which mode a lock that you hold is to have.</summary>
+/// <summary>A request to upgrade or downgrade a lock that you hold.</summary>
 public sealed record ConvertRequest : IWaitingRequest
 {
-    /// <summary>The secret from the answer to acquire.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id returned by acquire.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>Shared, to let others in, or exclusive, to be the only holder.</summary>
+    /// <summary>The new mode: `exclusive` to upgrade, or `shared` to downgrade.</summary>
     [Required]
     public LockMode? Mode { get; set; }
 
     /// <summary>
-    /// How long to wait for the other holders if you want the lock alone; 0 to be refused at once. Renew your lease meanwhile. Advised: 50 s or less behind proxies.
+    /// How long an upgrade waits for the other holders to release, in milliseconds. With 0 the request fails immediately. Keep renewing
+    /// your lease while you wait. Use 50,000 or less behind a proxy.
     /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        if (Mode is null)
-        {
-            errors.Add("mode", "is required.");
-        }
-    }
 }

@@ -1,11 +1,16 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>The data of an event of a lock or a lease, except `resync`, whose data is the lock's state. Of a lease whose end was missed only the name is known.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Owner">Who holds, held or waits.</param>
-/// <param name="Mode">Exclusive or shared.</param>
-/// <param name="FencingToken">The holder's token.</param>
-/// <param name="RemainingMs">About how much is left of the lease: for `acquired`, `renewed` and `expiring-soon`.</param>
+/// <summary>
+/// The data of a lock or lease event. The `resync` event carries the lock's state instead. If the instance missed the end of a lease, the
+/// event has only `name`.
+/// </summary>
+/// <param name="Name">The lock's name.</param>
+/// <param name="Owner">The owner of the holder or waiter that the event is about.</param>
+/// <param name="Mode">The lock mode: `exclusive` or `shared`.</param>
+/// <param name="FencingToken">The holder's fencing token.</param>
+/// <param name="RemainingMs">
+/// The approximate time left on the lease, in milliseconds. Present in `acquired`, `renewed` and `expiring-soon` events.
+/// </param>
 public sealed record LockEventReply([property: Required] string Name, string? Owner, LockMode? Mode, long? FencingToken, long? RemainingMs);

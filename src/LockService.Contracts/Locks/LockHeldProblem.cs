@@ -1,27 +1,30 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>The codes of the problems that only locks have.</summary>
+/// <summary>Error codes specific to locks.</summary>
 public static class LockErrorCodes
 {
-    /// <summary>409. The lock is not free, and the time to wait is zero or has run out. Told as <see cref="LockHeldProblem"/>.</summary>
+    /// <summary>409. The lock is unavailable, and `waitMs` was 0 or has elapsed. The body is a <see cref="LockHeldProblem"/>.</summary>
     public const string Held = "lock-held";
 
-    /// <summary>409. Another holder waits to have the lock alone, and so for you; you still share it.</summary>
+    /// <summary>
+    /// 409. Another shared holder is already waiting to upgrade, so a second upgrade would deadlock. The client still holds the lock in
+    /// shared mode.
+    /// </summary>
     public const string ConversionConflict = "conversion-conflict";
 }
 
-/// <summary>The lock is not free, with everything a caller needs to decide whether to try again.</summary>
+/// <summary>The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry.</summary>
 public sealed record LockHeldProblem : Problem
 {
-    /// <summary>With lock-held: who holds the lock, or those of several locks that are not free; then each with its lock's name.</summary>
+    /// <summary>The current holders. For a multi-lock request, the holders of all unavailable locks, each with the lock's `name`.</summary>
     public IReadOnlyList<HolderReply>? Holders { get; init; }
 
-    /// <summary>With lock-held: how many wait for the lock, or for those of several that are not free.</summary>
+    /// <summary>The number of waiters. For a multi-lock request, the total for all unavailable locks.</summary>
     public int? QueueLength { get; init; }
 
     /// <summary>
-    /// With lock-held: owners who wait for each other, you first and last, if you have waited in a deadlock. Waiting again does not help: release what you hold.
-    /// Owners are told apart by their names: give each process its own.
+    /// Present if the request waited in a deadlock: the cycle of owners, starting and ending with yours. Retrying will not help until you
+    /// release the locks that you hold. Detection relies on `owner`, so give each process a unique one.
     /// </summary>
     public IReadOnlyList<string>? Deadlock { get; init; }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>The messages about locks.</summary>
+/// <summary>JSON serialization metadata for the lock types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AcquireRequest))]
 [JsonSerializable(typeof(ConvertRequest))]

@@ -1,28 +1,41 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>A page of held locks.</summary>
-/// <param name="Items">The locks in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <summary>A page of locks that are held, or in their lock delay or minimum hold.</summary>
+/// <param name="Items">The locks, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record LockListReply(
-    [property: Required] IReadOnlyList<HeldLockReply> Items,
+    [property: Required] IReadOnlyList<ListedLockReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
-/// <summary>A held lock in a list: as it is read by itself, but for those who wait, who are only counted.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Held">True: locks that nobody holds are not listed.</param>
-/// <param name="Mode">How it is held.</param>
+/// <summary>A lock in a list. It has the same fields as a single lock, except that waiters are only counted.</summary>
+/// <param name="Name">The lock's name.</param>
+/// <param name="Held">False if the lock has no holder but is in its lock delay or minimum hold.</param>
+/// <param name="Mode">The mode in which the lock is held, or null if it has no holder.</param>
 /// <param name="Holders">The holders; more than one only in shared mode.</param>
-/// <param name="QueueLength">The number of all waiters.</param>
-public sealed record HeldLockReply(
+/// <param name="QueueLength">The total number of waiters.</param>
+/// <param name="LockDelayRemainingMs">
+/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise
+/// omitted.
+/// </param>
+/// <param name="LastOwner">
+/// The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted.
+/// </param>
+public sealed record ListedLockReply(
     [property: Required] string Name,
     [property: Required] bool Held,
-    [property: Required] LockMode Mode,
+    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] LockMode? Mode,
     [property: Required] IReadOnlyList<HolderReply> Holders,
-    [property: Required] int QueueLength
+    [property: Required] int QueueLength,
+    long? LockDelayRemainingMs = null,
+    string? LastOwner = null
 );

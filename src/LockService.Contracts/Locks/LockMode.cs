@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>How a lock is shared; <c>"exclusive"</c> or <c>"shared"</c> in JSON.</summary>
+/// <summary>The mode of a lock: `exclusive` or `shared`.</summary>
 [JsonConverter(typeof(LockModeConverter))]
 public enum LockMode
 {

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
 /// <summary>
-/// Writes a mode as the contract spells it and reads nothing else. The converter that comes with the framework would also read other
-/// cases, numbers and lists of names, and callers would come to rely on that.
+/// Reads and writes a lock mode as exactly "exclusive" or "shared". The framework's enum converter also accepts other casing, numbers and
+/// comma-separated lists, which clients would come to rely on.
 /// </summary>
 internal sealed class LockModeConverter : JsonConverter<LockMode>
 {

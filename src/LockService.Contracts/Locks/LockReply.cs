@@ -1,19 +1,22 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>Who holds a lock and who waits for it. A lock that nobody ever used looks like one that is free.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Held">Whether anybody holds it.</param>
-/// <param name="Mode">How it is held; null while it is free.</param>
+/// <summary>The holders and waiters of a lock. A lock that was never used is reported as free.</summary>
+/// <param name="Name">The lock's name.</param>
+/// <param name="Held">Whether the lock has at least one holder.</param>
+/// <param name="Mode">The mode in which the lock is held, or null if it has no holder.</param>
 /// <param name="Holders">The holders; more than one only in shared mode.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
-/// <param name="QueueLength">The number of all waiters.</param>
+/// <param name="QueueLength">The total number of waiters.</param>
 /// <param name="LockDelayRemainingMs">
-/// About how much is left of the lock delay, or of `minHoldMs` after a release. Nobody gets the lock meanwhile. Left out if there is neither.
+/// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise
+/// omitted.
 /// </param>
-/// <param name="LastOwner">Who released the lock before its `minHoldMs` was over; left out if that is not why it is closed.</param>
+/// <param name="LastOwner">
+/// The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted.
+/// </param>
 public sealed record LockReply(
     [property: Required] string Name,
     [property: Required] bool Held,
@@ -26,13 +29,16 @@ public sealed record LockReply(
 );
 
 /// <summary>A holder of a lock.</summary>
-/// <param name="Owner">Who holds it, as that caller named itself.</param>
-/// <param name="Mode">Exclusive or shared.</param>
-/// <param name="FencingToken">Its token. Holders that share the lock have the same one if they were granted it in one transaction.</param>
-/// <param name="AcquiredAt">Since when; for people to read.</param>
-/// <param name="RemainingMs">About how much is left of its lease; null for a holder that took the lock past this service.</param>
-/// <param name="Metadata">What it wanted others to see.</param>
-/// <param name="Name">The lock; only where holders of several locks are listed.</param>
+/// <param name="Owner">The `owner` that the holder sent, or its IP address.</param>
+/// <param name="Mode">The lock mode: `exclusive` or `shared`.</param>
+/// <param name="FencingToken">The holder's fencing token. Shared holders that were granted the lock together have the same token.</param>
+/// <param name="AcquiredAt">When the lock was granted (wall-clock time, for display).</param>
+/// <param name="RemainingMs">
+/// The approximate time left on the holder's lease, in milliseconds. Null for a holder that took the lock directly in ZooKeeper, bypassing
+/// this service.
+/// </param>
+/// <param name="Metadata">The metadata that the holder sent with its request.</param>
+/// <param name="Name">The lock's name. Present only where the holders of several locks are listed together.</param>
 public sealed record HolderReply(
     [property: Required] string Owner,
     [property: Required] LockMode Mode,
@@ -43,11 +49,11 @@ public sealed record HolderReply(
     string? Name = null
 );
 
-/// <summary>A waiter for a lock.</summary>
-/// <param name="Position">Its place in the queue, from 1.</param>
-/// <param name="Owner">Who waits, as that caller named itself.</param>
-/// <param name="Mode">Exclusive or shared.</param>
-/// <param name="WaitingMs">About how long it has been waiting.</param>
+/// <summary>A client that is waiting for a lock.</summary>
+/// <param name="Position">The waiter's queue position, starting at 1.</param>
+/// <param name="Owner">The `owner` that the waiter sent, or its IP address.</param>
+/// <param name="Mode">The requested mode: `exclusive` or `shared`.</param>
+/// <param name="WaitingMs">The approximate time that the waiter has been waiting, in milliseconds.</param>
 public sealed record WaiterReply(
     [property: Required] int Position,
     [property: Required] string Owner,

@@ -1,89 +1,69 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>What an acquisition of several locks asks for: all of them or none.</summary>
-public sealed record MultiAcquireRequest : IWaitingRequest
+/// <summary>A request to acquire several locks atomically: either all are granted or none.</summary>
+public sealed record MultiAcquireRequest : IWaitingRequest, IValidatableObject
 {
-    /// <summary>The most locks of one lease: what names and metadata of so many can have at most fits into one transaction of ZooKeeper.</summary>
+    /// <summary>
+    /// The maximum number of locks in one lease. This many locks fit in one ZooKeeper transaction even with the longest names and metadata.
+    /// </summary>
     public const int MaxLocks = 32;
 
-    /// <summary>The locks, each once. Their order means nothing.</summary>
-    [Required, MinLength(1), MaxLength(MaxLocks)]
+    /// <summary>The locks to acquire, without duplicates. The order does not matter.</summary>
+    [Required, Length(1, MaxLocks)]
     public IReadOnlyList<LockToAcquire> Locks { get; set; } = [];
 
     /// <summary>
-    /// How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer.
+    /// The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`,
+    /// counted from when you sent this request.
     /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
     /// <summary>
-    /// How long to wait in the queues if not all locks are free; 0 to be refused at once. Advised: 50 s or less behind proxies.
+    /// How long to wait if any of the locks is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a
+    /// proxy.
     /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
-    /// <summary>For how long nobody gets the locks if the lease ends otherwise than by its release: when it expires or is force-released.</summary>
+    /// <summary>
+    /// How long the locks stay unavailable after this lease expires or is force-released, in milliseconds. It does not apply after a normal
+    /// release.
+    /// </summary>
     [Range(0, LeaseLimits.MaxLockDelayMs), DefaultValue(0)]
     public long LockDelayMs { get; set; }
 
-    /// <summary>Who asks, for people to read; not an identity. The caller's address if left out.</summary>
-    [StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address.
+    /// </summary>
+    [Text(AcquireRequest.MaxOwnerLength)]
     public string? Owner { get; set; }
 
-    /// <summary>Texts that everybody may see who reads one of the locks; at most 4 KiB together, as JSON.</summary>
+    /// <summary>String key-value pairs that are visible to every client that can read one of the locks. At most 4 KiB as JSON.</summary>
+    [MaxJsonBytes(AcquireRequest.MaxMetadataBytes)]
     public IReadOnlyDictionary<string, string> Metadata { get; set; } = s_none;
 
     private static readonly Dictionary<string, string> s_none = [];
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        CheckLocks(errors);
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange("lockDelayMs", LockDelayMs, 0, LeaseLimits.MaxLockDelayMs);
-        if (Owner is not null)
-        {
-            errors.RequireText("owner", Owner, AcquireRequest.MaxOwnerLength);
-        }
-
-        errors.RequireMetadata("metadata", Metadata, AcquireRequest.MaxMetadataBytes);
-    }
-
-    private void CheckLocks(RequestErrors errors)
-    {
-        if (Locks.Count is 0 or > MaxLocks)
-        {
-            errors.Add("locks", $"must have 1 to {MaxLocks} items.");
-            return;
-        }
-
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        for (int i = 0; i < Locks.Count; i++)
-        {
-            if (Locks[i] is not { } one)
-            {
-                errors.Add($"locks[{i}]", "must be an object.");
-            }
-            else if (errors.RequireName($"locks[{i}].name", one.Name) && !seen.Add(one.Name))
-            {
-                errors.Add($"locks[{i}].name", $"is '{one.Name}' a second time: each lock can be named once.");
-            }
-        }
-    }
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
+        ValidationErrors.Duplicates(Locks.Select(item => item?.Name), index => $"locks[{index}].name");
 }
 
-/// <summary>One of several locks.</summary>
+/// <summary>One lock in a multi-lock request.</summary>
 public sealed record LockToAcquire
 {
-    /// <summary>The lock.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The lock's name.</summary>
+    [Required, ResourceName("locks", "use")]
     public string Name { get; set; } = "";
 
-    /// <summary>One exclusive holder, or any number of shared ones.</summary>
+    /// <summary>
+    /// `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock).
+    /// </summary>
     [DefaultValue("exclusive")]
     public LockMode Mode { get; set; }
 }

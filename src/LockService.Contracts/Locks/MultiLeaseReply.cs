@@ -1,16 +1,23 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>One lease on several locks, granted or renewed.</summary>
-/// <param name="Locks">The locks in the order of their names.</param>
-/// <param name="LeaseId">The secret that renews and releases the lease. Nobody else is shown it.</param>
-/// <param name="FencingToken">The token of all the locks, which were granted in one transaction.</param>
-/// <param name="Owner">As given, or the caller's address.</param>
-/// <param name="TtlMs">The lease ends this long after the request was sent, plus `waitedMs`.</param>
-/// <param name="WaitedMs">How much of the request's duration was waiting, rounded down; 0 for a renewal.</param>
-/// <param name="AcquiredAt">When the locks were granted; for people to read, never for safety.</param>
-/// <param name="ExpiresAt">When the lease ends if it is not renewed; for people to read, never for safety.</param>
+/// <summary>A granted or renewed lease on several locks.</summary>
+/// <param name="Locks">The locks, sorted by name.</param>
+/// <param name="LeaseId">
+/// The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.
+/// </param>
+/// <param name="FencingToken">The fencing token. It is the same for all the locks, because they were granted in one transaction.</param>
+/// <param name="Owner">The `owner` sent with the request, or the client's IP address if none was sent.</param>
+/// <param name="TtlMs">
+/// The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
+/// </param>
+/// <param name="WaitedMs">How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.</param>
+/// <param name="AcquiredAt">When the locks were granted (wall-clock time, for display).</param>
+/// <param name="ExpiresAt">
+/// When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop
+/// work.
+/// </param>
 public sealed record MultiLeaseReply(
     [property: Required] IReadOnlyList<LeasedLock> Locks,
     [property: Required] string LeaseId,
@@ -22,12 +29,12 @@ public sealed record MultiLeaseReply(
     [property: Required] DateTimeOffset ExpiresAt
 );
 
-/// <summary>A lock that is held together with others.</summary>
-/// <param name="Name">The lock.</param>
-/// <param name="Mode">Exclusive or shared.</param>
+/// <summary>One lock of a multi-lock lease.</summary>
+/// <param name="Name">The lock's name.</param>
+/// <param name="Mode">The lock mode: `exclusive` or `shared`.</param>
 /// <param name="FencingToken">
-/// Rises with every exclusive grant of the lock: hand it to what the lock protects, to refuse older ones. Holders that share the lock have the same
-/// token if they were granted it in one transaction.
+/// Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject
+/// a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.
 /// </param>
 public sealed record LeasedLock(
     [property: Required] string Name,

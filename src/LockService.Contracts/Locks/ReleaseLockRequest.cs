@@ -1,19 +1,20 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>Which lease on a lock to end.</summary>
-public sealed record ReleaseLockRequest : ICheckedRequest
+/// <summary>A request to release a lock.</summary>
+public sealed record ReleaseLockRequest
 {
-    /// <summary>The secret from the answer to acquire.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id returned by acquire.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>Whether others get the lock at once, although `minHoldMs` is not over: the work was not done, for instance.</summary>
+    /// <summary>
+    /// If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client
+    /// should run it.
+    /// </summary>
     [DefaultValue(false)]
     public bool Reopen { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => errors.RequireLeaseId("leaseId", LeaseId);
 }

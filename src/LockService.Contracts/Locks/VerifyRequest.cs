@@ -1,32 +1,32 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>Whose hold on the lock to verify: by the one or the other member, but not both.</summary>
-public sealed record VerifyRequest : ICheckedRequest
+/// <summary>A request to check whether a lease still holds a lock. Send exactly one of `fencingToken` and `leaseId`.</summary>
+public sealed record VerifyRequest : IValidatableObject
 {
-    /// <summary>A fencing token; not together with `leaseId`. Holders that share the lock may have the same one.</summary>
+    /// <summary>The fencing token to check. Several shared holders can have the same token.</summary>
     public long? FencingToken { get; set; }
 
-    /// <summary>A lease's secret; not together with `fencingToken`.</summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The lease id to check.</summary>
+    [LeaseId]
     public string? LeaseId { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (FencingToken is null == LeaseId is null)
+        if (FencingToken is null && LeaseId is null)
         {
-            errors.Add("fencingToken", LeaseId is null ? "is required, or leaseId instead." : "cannot be given together with leaseId.");
+            yield return ValidationErrors.For(nameof(FencingToken), "is required unless leaseId is given.");
         }
-
-        if (LeaseId is not null)
+        else if (FencingToken is not null && LeaseId is not null)
         {
-            errors.RequireLeaseId("leaseId", LeaseId);
+            yield return ValidationErrors.For(nameof(FencingToken), "cannot be given together with leaseId.");
         }
     }
 }
 
-/// <summary>Whether a hold is valid.</summary>
-/// <param name="Valid">Whether it was at a moment between the request and this answer.</param>
+/// <summary>The result of a verify request.</summary>
+/// <param name="Valid">Whether the token or lease belonged to a holder of the lock when the request was processed.</param>
 public sealed record VerifyReply([property: Required] bool Valid);

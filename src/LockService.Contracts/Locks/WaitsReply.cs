@@ -1,23 +1,23 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Locks;
 
-/// <summary>Who waits for whom.</summary>
-/// <param name="Items">Who waits for what, and on whom that depends; by the names of the locks, and in the order of their queues. At most some 10,000.</param>
-/// <param name="Deadlocks">Owners who wait for each other, so that none of them goes on: each deadlock with its first owner at the end again.</param>
-/// <param name="Truncated">Whether there was more than one answer has.</param>
+/// <summary>The wait-for graph of the locks, and the deadlocks in it.</summary>
+/// <param name="Items">The edges of the graph, sorted by lock name and queue position. At most about 10,000 are returned.</param>
+/// <param name="Deadlocks">The deadlocks. Each is a cycle of owners that starts and ends with the same owner.</param>
+/// <param name="Truncated">Whether the graph was too large to return in full.</param>
 public sealed record WaitsReply(
     [property: Required] IReadOnlyList<WaitReply> Items,
     [property: Required] IReadOnlyList<IReadOnlyList<string>> Deadlocks,
     [property: Required] bool Truncated
 );
 
-/// <summary>One owner waits for another one.</summary>
-/// <param name="Lock">What they wait for.</param>
-/// <param name="Waiter">Who waits, as that caller named itself.</param>
-/// <param name="Blocker">Who must go first, as that caller named itself.</param>
-/// <param name="Holds">Whether that one holds the lock; otherwise they stand before the waiter in the queue.</param>
-/// <param name="WaitingMs">About how long the waiter has been waiting.</param>
+/// <summary>An edge of the wait-for graph: one owner is waiting for another.</summary>
+/// <param name="Lock">The name of the lock that the waiter wants.</param>
+/// <param name="Waiter">The owner that is waiting.</param>
+/// <param name="Blocker">The owner that blocks the waiter.</param>
+/// <param name="Holds">True if the blocker holds the lock; false if it is ahead of the waiter in the queue.</param>
+/// <param name="WaitingMs">The approximate time that the waiter has been waiting, in milliseconds.</param>
 public sealed record WaitReply(
     [property: Required] string Lock,
     [property: Required] string Waiter,

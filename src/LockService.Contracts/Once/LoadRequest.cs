@@ -1,41 +1,38 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Once;
 
-/// <summary>How to get a value that one computes for all. Every member may be left out.</summary>
+/// <summary>A request for a value that one client computes while the others wait (single flight). All fields are optional.</summary>
 public sealed record LoadRequest : IWaitingRequest
 {
-    /// <summary>The time to wait if none is asked for.</summary>
+    /// <summary>The wait used if the request does not specify one, in milliseconds.</summary>
     public const long DefaultWaitMs = 10_000;
 
-    /// <summary>How long the loader may take without a renewal. It counts that from the moment it sent this request, plus `waitedMs` of the answer.</summary>
+    /// <summary>
+    /// The time to live of your lease if you become the loader, in milliseconds. Unless you renew it, the lease is valid for the response's
+    /// `waitedMs` plus `ttlMs`, counted from when you sent this request.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
-    /// <summary>How long to wait while another one computes the value; 0 to be refused at once.</summary>
+    /// <summary>
+    /// How long to wait while another client computes the value, in milliseconds. With 0 the request fails immediately in that case.
+    /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(DefaultWaitMs)]
     public long WaitMs { get; set; } = DefaultWaitMs;
 
-    /// <summary>Who asks, for people to read; not an identity. The caller's address if left out.</summary>
-    [StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address.
+    /// </summary>
+    [Text(AcquireRequest.MaxOwnerLength)]
     public string? Owner { get; set; }
 
-    /// <summary>Texts that everybody may see who looks up the loader's lease; at most 4 KiB together, as JSON.</summary>
+    /// <summary>String key-value pairs that are returned when the loader's lease is looked up. At most 4 KiB as JSON.</summary>
+    [MaxJsonBytes(AcquireRequest.MaxMetadataBytes)]
     public IReadOnlyDictionary<string, string> Metadata { get; set; } = s_none;
 
     private static readonly Dictionary<string, string> s_none = [];
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        if (Owner is not null)
-        {
-            errors.RequireText("owner", Owner, AcquireRequest.MaxOwnerLength);
-        }
-
-        errors.RequireMetadata("metadata", Metadata, AcquireRequest.MaxMetadataBytes);
-    }
 }

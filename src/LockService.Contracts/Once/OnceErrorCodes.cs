@@ -1,8 +1,8 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Once;
 
-/// <summary>The codes of the problems that only computed values have.</summary>
+/// <summary>Error codes specific to single-flight values (<c>/v1/once</c>).</summary>
 public static class OnceErrorCodes
 {
-    /// <summary>409. Another caller computes the value, and was not ready in time.</summary>
+    /// <summary>409. Another client is computing the value and did not publish it within `waitMs`.</summary>
     public const string NotLoaded = "not-loaded";
 }

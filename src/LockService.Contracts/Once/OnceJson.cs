@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Once;
 
-/// <summary>The messages about values that one computes for all.</summary>
+/// <summary>JSON serialization metadata for the single-flight (<c>/v1/once</c>) types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(LoadRequest))]
 [JsonSerializable(typeof(PublishRequest))]

@@ -1,41 +1,27 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Once;
 
-/// <summary>The value that a loader has computed.</summary>
-public sealed record PublishRequest : ICheckedRequest
+/// <summary>A loader's request to publish the value that it computed.</summary>
+public sealed record PublishRequest
 {
-    /// <summary>The most bytes that a value may have as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of a value, in bytes of UTF-8 JSON.</summary>
     public const int MaxValueBytes = 256 * 1024;
 
-    /// <summary>The longest time that a value can be good, a day.</summary>
+    /// <summary>The maximum time that a value is cached: one day, in milliseconds.</summary>
     public const long MaxTtlMs = 86_400_000;
 
-    /// <summary>The loader's lease, which ends with this request.</summary>
-    [Required, StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>The loader's lease id. Publishing releases the lease.</summary>
+    [Required, LeaseId]
     public string LeaseId { get; set; } = "";
 
-    /// <summary>Any JSON value of at most 256 KiB, null included.</summary>
-    [Required]
+    /// <summary>Any JSON value of at most 256 KiB, including null.</summary>
+    [Required, MaxJsonBytes(MaxValueBytes, IsPayload = true)]
     public JsonText Value { get; set; }
 
-    /// <summary>How long the value is good. Who asks later computes it anew.</summary>
+    /// <summary>How long the value is cached, in milliseconds. After that, the next client to request it becomes the loader.</summary>
     [Range(1, MaxTtlMs), DefaultValue(60_000)]
     public long TtlMs { get; set; } = 60_000;
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseId("leaseId", LeaseId);
-        errors.RequireRange("ttlMs", TtlMs, 1, MaxTtlMs);
-        if (Value.IsMissing)
-        {
-            errors.Add("value", "is required.");
-        }
-        else if (Value.Utf8.Length > MaxValueBytes)
-        {
-            errors.AddTooLarge("value", $"must have at most {MaxValueBytes} bytes as JSON in UTF-8, but has {Value.Utf8.Length}.");
-        }
-    }
 }

@@ -1,18 +1,22 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>What an acknowledgement did.</summary>
-/// <param name="Acked">How many messages were removed for good.</param>
-/// <param name="Lost">The leases that had ended before; their messages have come back, or were acknowledged by another.</param>
+/// <summary>The result of acknowledging messages.</summary>
+/// <param name="Acked">The number of messages that were acknowledged and deleted.</param>
+/// <param name="Lost">
+/// The ids of the leases that had already ended. Their messages may be, or may already have been, delivered again.
+/// </param>
 public sealed record AckReply([property: Required] int Acked, [property: Required] IReadOnlyList<string> Lost);
 
-/// <summary>What giving back did.</summary>
-/// <param name="Nacked">How many messages went back to their places, or became dead letters.</param>
-/// <param name="Lost">The leases that had ended before.</param>
+/// <summary>The result of returning messages to the queue.</summary>
+/// <param name="Nacked">The number of messages that were requeued or dead-lettered.</param>
+/// <param name="Lost">The ids of the leases that had already ended.</param>
 public sealed record NackReply([property: Required] int Nacked, [property: Required] IReadOnlyList<string> Lost);
 
-/// <summary>What an extension did.</summary>
-/// <param name="Extended">How many leases begin anew.</param>
-/// <param name="Lost">The leases that had ended before.</param>
+/// <summary>The result of extending message leases.</summary>
+/// <param name="Extended">The number of leases that were extended.</param>
+/// <param name="Lost">
+/// The ids of the leases that were not extended, because they had already ended or the message's `ttlMs` has expired.
+/// </param>
 public sealed record ExtendReply([property: Required] int Extended, [property: Required] IReadOnlyList<string> Lost);

@@ -1,66 +1,51 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>Which deliveries are done with.</summary>
-public sealed record AckRequest : ICheckedRequest
+/// <summary>A request to acknowledge messages that were processed successfully.</summary>
+public sealed record AckRequest
 {
-    /// <summary>The most leases of one request.</summary>
+    /// <summary>The maximum number of leases in one request.</summary>
     public const int MaxLeases = 100;
 
-    /// <summary>The leases from the answer to dequeue.</summary>
-    [Required, MinLength(1), MaxLength(MaxLeases)]
+    /// <summary>The lease ids returned by dequeue.</summary>
+    [Required, Length(1, MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => errors.RequireLeaseIds("leaseIds", LeaseIds, MaxLeases);
 }
 
-/// <summary>Which deliveries could not be processed.</summary>
-public sealed record NackRequest : ICheckedRequest
+/// <summary>A request to return messages that could not be processed (a negative acknowledgement).</summary>
+public sealed record NackRequest
 {
-    /// <summary>The most characters of a reason.</summary>
+    /// <summary>The maximum length of a reason, in characters.</summary>
     public const int MaxReasonLength = 1_000;
 
-    /// <summary>The leases from the answer to dequeue.</summary>
-    [Required, MinLength(1), MaxLength(AckRequest.MaxLeases)]
+    /// <summary>The lease ids returned by dequeue.</summary>
+    [Required, Length(1, AckRequest.MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
-    /// <summary>How long the messages stay hidden from everybody; 0 if they are ready again at once. What the queue's `backoffMs` says if left out.</summary>
+    /// <summary>
+    /// How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue's backoff
+    /// applies.
+    /// </summary>
     [Range(0, NewMessage.MaxDelayMs)]
     public long? DelayMs { get; set; }
 
-    /// <summary>Why, for people to read. It stays with the messages, also with dead letters.</summary>
-    [MaxLength(MaxReasonLength)]
+    /// <summary>Why processing failed. The reason is stored in each message's delivery history, which dead letters keep.</summary>
+    [Text(MaxReasonLength, Multiline = true)]
     public string? Reason { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseIds("leaseIds", LeaseIds, AckRequest.MaxLeases);
-        errors.RequireRange("delayMs", DelayMs ?? 0, 0, NewMessage.MaxDelayMs);
-        if (Reason?.EnumerateRunes().Count() > MaxReasonLength)
-        {
-            errors.Add("reason", $"must have at most {MaxReasonLength} characters.");
-        }
-    }
 }
 
-/// <summary>Which leases are to last longer.</summary>
-public sealed record ExtendRequest : ICheckedRequest
+/// <summary>A request to extend the leases (visibility timeouts) of messages.</summary>
+public sealed record ExtendRequest
 {
-    /// <summary>The leases from the answer to dequeue.</summary>
-    [Required, MinLength(1), MaxLength(AckRequest.MaxLeases)]
+    /// <summary>The lease ids returned by dequeue.</summary>
+    [Required, Length(1, AckRequest.MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
 
-    /// <summary>How long the leases last from now on; as long as they were granted for if left out.</summary>
+    /// <summary>
+    /// The new lease duration in milliseconds, counted from when you send this request. If omitted, each lease keeps its duration.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs)]
     public long? LeaseMs { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireLeaseIds("leaseIds", LeaseIds, AckRequest.MaxLeases);
-        errors.RequireRange("leaseMs", LeaseMs ?? LeaseLimits.MinTtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-    }
 }

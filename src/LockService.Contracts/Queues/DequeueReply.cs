@@ -1,20 +1,23 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>Leased messages.</summary>
-/// <param name="Messages">The messages in their order; empty if there was none in time.</param>
-/// <param name="Paused">Only if there was none: whether that is because the queue is paused.</param>
+/// <summary>The messages leased by a dequeue request.</summary>
+/// <param name="Messages">The messages, in delivery order. Empty if no message became available within `waitMs`.</param>
+/// <param name="Paused">Whether the queue is paused. Present only if `messages` is empty.</param>
 public sealed record DequeueReply([property: Required] IReadOnlyList<MessageReply> Messages, bool? Paused = null);
 
 /// <summary>A leased message.</summary>
-/// <param name="MessageId">Its id, the same at every delivery.</param>
-/// <param name="LeaseId">The secret that acknowledges this delivery.</param>
-/// <param name="Body">The body as it was sent.</param>
-/// <param name="Priority">Its priority, 9 the highest.</param>
-/// <param name="DeliveryCount">1 at the first delivery.</param>
-/// <param name="EnqueuedAt">When it was put into the queue; for people to read.</param>
-/// <param name="LeaseMs">How long it is hidden from others.</param>
+/// <param name="MessageId">The message's id, which is the same in every delivery.</param>
+/// <param name="LeaseId">
+/// The lease id of this delivery, needed to ack, nack or extend it. It is like a receipt handle in SQS; keep it secret.
+/// </param>
+/// <param name="Body">The body, exactly as it was enqueued.</param>
+/// <param name="Priority">The message's priority, from 0 (lowest) to 9 (highest).</param>
+/// <param name="DeliveryCount">The number of times that the message has been delivered, including this delivery.</param>
+/// <param name="EnqueuedAt">When the message was enqueued (wall-clock time, for display).</param>
+/// <param name="LeaseMs">How long the message is hidden from other consumers (the visibility timeout), in milliseconds.</param>
+/// <param name="ScheduledAt">The time of the run that enqueued the message. Omitted unless a schedule enqueued it.</param>
 public sealed record MessageReply(
     [property: Required] string MessageId,
     [property: Required] string LeaseId,
@@ -22,5 +25,6 @@ public sealed record MessageReply(
     [property: Required] int Priority,
     [property: Required] int DeliveryCount,
     [property: Required] DateTimeOffset EnqueuedAt,
-    [property: Required] long LeaseMs
+    [property: Required] long LeaseMs,
+    DateTimeOffset? ScheduledAt = null
 );

@@ -1,39 +1,35 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>How many messages to lease. Every member may be left out.</summary>
+/// <summary>A request to receive messages from a queue. All fields are optional.</summary>
 public sealed record DequeueRequest : IWaitingRequest
 {
-    /// <summary>The most messages of one answer.</summary>
+    /// <summary>The maximum number of messages in one response.</summary>
     public const long MaxMessages = 100;
 
-    /// <summary>The most messages to get; fewer come if fewer are there.</summary>
+    /// <summary>The maximum number of messages to return. The request does not wait for more once one message is available.</summary>
     [Range(1, MaxMessages), DefaultValue(1L)]
     public long Max { get; set; } = 1;
 
-    /// <summary>How long to wait for a first message; 0 to be answered at once.</summary>
+    /// <summary>How long to wait if no message is available (long polling), in milliseconds. With 0 the response is immediate.</summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0L)]
     public long WaitMs { get; set; }
 
-    /// <summary>How long the messages are hidden from others; those not acknowledged by then come back.</summary>
+    /// <summary>
+    /// How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged
+    /// in this time is delivered again.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long LeaseMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
-    /// <summary>Who asks, for people to read; not an identity. The caller's address if left out. Shown in the history of the messages.</summary>
-    [StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// A label for the consumer, shown in each message's delivery history. It is not used for authentication. Defaults to the client's IP
+    /// address.
+    /// </summary>
+    [Text(AcquireRequest.MaxOwnerLength)]
     public string? Owner { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireRange("max", Max, 1, MaxMessages);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange("leaseMs", LeaseMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        if (Owner is not null)
-        {
-            errors.RequireText("owner", Owner, AcquireRequest.MaxOwnerLength);
-        }
-    }
 }

@@ -1,6 +1,6 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>The ids of the messages that were put into the queue.</summary>
-/// <param name="MessageId">The message's id, if the request had one `body`.</param>
-/// <param name="MessageIds">The messages' ids in the order of the request, if it had `messages`.</param>
+/// <summary>The ids of the enqueued messages.</summary>
+/// <param name="MessageId">The message's id. Present if the request had a single `body`.</param>
+/// <param name="MessageIds">The messages' ids, in request order. Present if the request had `messages`.</param>
 public sealed record EnqueueReply(string? MessageId = null, IReadOnlyList<string>? MessageIds = null);

@@ -1,54 +1,63 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>One message (`body` and what goes with it), or up to 100 at once, all or nothing (`messages`), which excludes all other members.</summary>
-public sealed record EnqueueRequest : ICheckedRequest
+/// <summary>
+/// A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field).
+/// </summary>
+public sealed record EnqueueRequest : IValidatableObject
 {
-    /// <summary>The most messages of one request.</summary>
+    /// <summary>The maximum number of messages in one request.</summary>
     public const int MaxMessages = 100;
 
     /// <summary>
-    /// The most bytes of all bodies of one request, 900 KiB: they travel to ZooKeeper in one transaction, which may have 1 MiB.
+    /// The maximum total size of the bodies in one request, 900 KiB. They are written in one ZooKeeper transaction, which is limited to 1
+    /// MiB.
     /// </summary>
     public const int MaxTotalBytes = 900 * 1024;
 
-    /// <summary>Any JSON value, null included; at most 256 KiB. It comes out as it went in.</summary>
+    /// <summary>The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent.</summary>
+    [MaxJsonBytes(NewMessage.MaxBodyBytes, IsPayload = true)]
     public JsonText Body { get; set; }
 
-    /// <summary>9 leaves first, 0 last.</summary>
+    /// <summary>The priority, from 0 to 9. Messages with a higher priority are delivered first.</summary>
     [Range(0, NewMessage.MaxPriority), DefaultValue(0L)]
     public long Priority { get; set; }
 
-    /// <summary>How long the message is hidden from everybody first.</summary>
+    /// <summary>How long to delay the first delivery, in milliseconds.</summary>
     [Range(0, NewMessage.MaxDelayMs), DefaultValue(0L)]
     public long DelayMs { get; set; }
 
-    /// <summary>After what time the message is removed, unless it is on lease then; never if left out.</summary>
+    /// <summary>
+    /// The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at
+    /// that time runs to its end but cannot be extended. If omitted, the message does not expire.
+    /// </summary>
     [Range(1, NewMessage.MaxTtlMs)]
     public long? TtlMs { get; set; }
 
     /// <summary>
-    /// A message with the key of an earlier one is not put into the queue, within `deduplicationWindowMs` or as long as the earlier one is there; the answer has
-    /// the earlier one's id.
+    /// If an earlier message had the same key, this message is dropped and the response has the earlier message's id. The queue's
+    /// `deduplicate` setting determines how long keys are remembered.
     /// </summary>
-    [MinLength(1), MaxLength(NewMessage.MaxKeyLength)]
+    [Text(NewMessage.MaxKeyLength)]
     public string? DeduplicationKey { get; set; }
 
-    /// <summary>Messages of one group are delivered one after the other, in their order; those of different groups side by side.</summary>
-    [MinLength(1), MaxLength(NewMessage.MaxKeyLength), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// The message group. Messages in the same group are delivered one at a time, in order. Different groups are delivered in parallel.
+    /// </summary>
+    [Text(NewMessage.MaxKeyLength)]
     public string? GroupId { get; set; }
 
     /// <summary>
-    /// Several messages instead of one, in the order in which they shall leave; at most 900 KiB together. None of the other members may be given
-    /// with them.
+    /// A batch of messages, enqueued in this order. The bodies may total at most 900 KiB. Cannot be combined with any other field.
     /// </summary>
-    [MinLength(1), MaxLength(MaxMessages)]
+    [Length(1, MaxMessages)]
     public IReadOnlyList<NewMessage>? Messages { get; set; }
 
-    /// <summary>The messages, one or several.</summary>
+    /// <summary>The request's messages as a list, whether it has a single body or a batch.</summary>
     [JsonIgnore]
     public IReadOnlyList<NewMessage> All => Messages ?? [Single];
 
@@ -69,63 +78,48 @@ public sealed record EnqueueRequest : ICheckedRequest
     }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
+        Messages is null ? ValidateSingle(validationContext) : ValidateBatch(Messages);
+
+    private IEnumerable<ValidationResult> ValidateSingle(ValidationContext validationContext) =>
+        Body.IsMissing
+            ? [ValidationErrors.For(nameof(Body), "is required unless messages is given; it may be any JSON value, null included.")]
+            : Single.Validate(validationContext);
+
+    private IEnumerable<ValidationResult> ValidateBatch(IReadOnlyList<NewMessage> messages)
     {
-        if (Messages is null)
+        (string Field, bool IsGiven)[] singleMessageFields =
+        [
+            (nameof(Body), !Body.IsMissing && !Body.IsNull),
+            (nameof(Priority), Priority != 0),
+            (nameof(DelayMs), DelayMs != 0),
+            (nameof(TtlMs), TtlMs is not null),
+            (nameof(DeduplicationKey), DeduplicationKey is not null),
+            (nameof(GroupId), GroupId is not null),
+        ];
+        foreach ((string field, bool isGiven) in singleMessageFields)
         {
-            Single.Check(errors, "");
-            return;
+            if (isGiven)
+            {
+                yield return ValidationErrors.For(field, "cannot be given together with messages; set it on each message.");
+            }
         }
 
-        foreach (string member in Given())
+        long bytes = messages.Sum(message => (long?)message?.Body.Utf8.Length ?? 0);
+        if (bytes > MaxTotalBytes)
         {
-            errors.Add(member, "cannot be given together with messages; each of them has its own.");
-        }
-
-        if (Messages.Count is 0 or > MaxMessages)
-        {
-            errors.Add("messages", $"must have 1 to {MaxMessages} items.");
-            return;
-        }
-
-        long total = 0;
-        for (int i = 0; i < Messages.Count; i++)
-        {
-            NewMessage message = Messages[i] ?? new NewMessage();
-            message.Check(errors, $"messages[{i}].");
-            total += message.Body.Utf8.Length;
-        }
-
-        if (total > MaxTotalBytes)
-        {
-            errors.AddTooLarge("messages", $"must have at most {MaxTotalBytes} bytes of bodies together, but have {total}.");
-        }
-    }
-
-    private IEnumerable<string> Given()
-    {
-        var nothing = new NewMessage();
-        NewMessage single = Single;
-        if (!single.Body.IsMissing && !single.Body.IsNull)
-        {
-            yield return "body";
-        }
-
-        if (single with { Body = default } != nothing)
-        {
-            yield return single.Priority != 0 ? "priority"
-            : single.DelayMs != 0 ? "delayMs"
-            : single.TtlMs is not null ? "ttlMs"
-            : single.GroupId is not null ? "groupId"
-            : "deduplicationKey";
+            yield return new TooLargeResult(
+                $"must have at most {MaxTotalBytes} bytes of bodies in total, but has {bytes}.",
+                [nameof(Messages)]
+            );
         }
     }
 }
 
-/// <summary>One message of several.</summary>
-public sealed record NewMessage
+/// <summary>A message to enqueue.</summary>
+public sealed record NewMessage : IValidatableObject
 {
-    /// <summary>The most bytes of one body, 256 KiB.</summary>
+    /// <summary>The maximum size of a message body, 256 KiB.</summary>
     public const int MaxBodyBytes = 256 * 1024;
 
     /// <summary>The highest priority.</summary>
@@ -137,11 +131,11 @@ public sealed record NewMessage
     /// <summary>The longest time to live, 14 days.</summary>
     public const long MaxTtlMs = 14L * 24 * 3_600_000;
 
-    /// <summary>The most characters of a deduplication key.</summary>
+    /// <summary>The maximum length of a deduplication key or group id, in characters.</summary>
     public const int MaxKeyLength = 128;
 
-    /// <summary>Any JSON value, null included; at most 256 KiB. It comes out as it went in.</summary>
-    [Required]
+    /// <summary>The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent.</summary>
+    [Required, MaxJsonBytes(MaxBodyBytes, IsPayload = true)]
     public JsonText Body { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.Priority"/>
@@ -157,40 +151,22 @@ public sealed record NewMessage
     public long? TtlMs { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.DeduplicationKey"/>
-    [MinLength(1), MaxLength(MaxKeyLength)]
+    [Text(MaxKeyLength)]
     public string? DeduplicationKey { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.GroupId"/>
-    [MinLength(1), MaxLength(MaxKeyLength), RegularExpression(LeaseIds.Pattern)]
+    [Text(MaxKeyLength)]
     public string? GroupId { get; set; }
 
-    internal void Check(RequestErrors errors, string prefix)
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (Body.IsMissing)
+        if (TtlMs <= DelayMs)
         {
-            errors.Add($"{prefix}body", "is required; it may be any JSON value, null included.");
-        }
-        else if (Body.Utf8.Length > MaxBodyBytes)
-        {
-            errors.AddTooLarge($"{prefix}body", $"must have at most {MaxBodyBytes} bytes, but has {Body.Utf8.Length}.");
-        }
-
-        errors.RequireRange($"{prefix}priority", Priority, 0, MaxPriority);
-        errors.RequireRange($"{prefix}delayMs", DelayMs, 0, MaxDelayMs);
-        errors.RequireRange($"{prefix}ttlMs", TtlMs ?? 1, 1, MaxTtlMs);
-        if (TtlMs < DelayMs)
-        {
-            errors.Add($"{prefix}ttlMs", "must not be shorter than delayMs: the message would be removed before anybody could get it.");
-        }
-
-        if (DeduplicationKey is { } key)
-        {
-            errors.RequireText($"{prefix}deduplicationKey", key, MaxKeyLength);
-        }
-
-        if (GroupId is { } group)
-        {
-            errors.RequireText($"{prefix}groupId", group, MaxKeyLength);
+            yield return ValidationErrors.For(
+                nameof(TtlMs),
+                $"must be greater than delayMs ({DelayMs}), but is {TtlMs}: the message would expire before it could be delivered."
+            );
         }
     }
 }

@@ -2,91 +2,71 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using LockService.Contracts.Json;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>What is to be different about a message; at least one member.</summary>
-public sealed record ChangeMessageRequest : ICheckedRequest
+/// <summary>A request to change a message's delay or priority. At least one field is required.</summary>
+public sealed record ChangeMessageRequest : IValidatableObject
 {
-    /// <summary>How long the message stays hidden from now on; 0 to have it delivered now. A dead letter is delivered again.</summary>
+    /// <summary>
+    /// The new delay from now, in milliseconds. With 0 the message is ready immediately. Setting it on a dead letter requeues the message.
+    /// </summary>
     [Range(0, NewMessage.MaxDelayMs)]
     public long? DelayMs { get; set; }
 
-    /// <summary>Its priority. With another one it comes behind those that have it, and gets another `messageId`.</summary>
+    /// <summary>
+    /// The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new
+    /// `messageId`.
+    /// </summary>
     [Range(0, NewMessage.MaxPriority)]
     public long? Priority { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         if (DelayMs is null && Priority is null)
         {
-            errors.Add("delayMs", "or priority is required.");
+            yield return ValidationErrors.For(nameof(DelayMs), "is required unless priority is given.");
         }
-
-        errors.RequireRange("delayMs", DelayMs ?? 0, 0, NewMessage.MaxDelayMs);
-        errors.RequireRange("priority", Priority ?? 0, 0, NewMessage.MaxPriority);
     }
 }
 
-/// <summary>Which messages to remove.</summary>
-public sealed record PurgeRequest : ICheckedRequest
+/// <summary>A request to delete all messages in a given state.</summary>
+public sealed record PurgeRequest
 {
-    /// <summary>Those in which state; what consumers have stays.</summary>
+    /// <summary>The state of the messages to delete. Leased messages are never purged.</summary>
     [Required]
     public PurgedState? State { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (State is null)
-        {
-            errors.Add("state", "is required.");
-        }
-    }
 }
 
-/// <summary>Which messages a purge removes.</summary>
+/// <summary>The messages that a purge deletes.</summary>
 [JsonConverter(typeof(WordConverter<PurgedState>))]
 public enum PurgedState
 {
-    /// <summary>Those that can be leased.</summary>
+    /// <summary>Messages that are ready for delivery.</summary>
     Ready,
 
-    /// <summary>Those whose delays are not over.</summary>
+    /// <summary>Messages whose delay has not elapsed.</summary>
     Delayed,
 
     /// <summary>Dead letters.</summary>
     Dead,
 
-    /// <summary>All of these.</summary>
+    /// <summary>Ready, delayed and dead-lettered messages.</summary>
     All,
 }
 
-/// <summary>Which dead letters to put back. Every member may be left out.</summary>
-public sealed record RedriveRequest : ICheckedRequest
+/// <summary>A request to requeue dead letters. All fields are optional.</summary>
+public sealed record RedriveRequest
 {
     private const long MaxMax = 1_000_000;
 
-    /// <summary>The most dead letters to put back, the oldest first; all if left out.</summary>
+    /// <summary>The maximum number of dead letters to requeue, oldest first.</summary>
     [Range(1, MaxMax), DefaultValue(MaxMax)]
     public long Max { get; set; } = MaxMax;
 
-    /// <summary>Only these. Those of them that are no dead letters stay as they are.</summary>
-    [MinLength(1), MaxLength(AckRequest.MaxLeases)]
+    /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored.</summary>
+    [Length(1, AckRequest.MaxLeases)]
     public IReadOnlyList<string>? MessageIds { get; set; }
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        errors.RequireRange("max", Max, 1, MaxMax);
-        if (MessageIds is { Count: 0 or > AckRequest.MaxLeases })
-        {
-            errors.Add("messageIds", $"must have 1 to {AckRequest.MaxLeases} items.");
-        }
-        else if (MessageIds?.Contains(null!) == true)
-        {
-            errors.Add("messageIds", "must have strings.");
-        }
-    }
 }

@@ -1,14 +1,14 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>The codes of the problems that only queues have.</summary>
+/// <summary>Error codes specific to queues.</summary>
 public static class QueueErrorCodes
 {
-    /// <summary>409. The queue has as many messages as its settings allow; nothing was done.</summary>
+    /// <summary>409. The queue has reached its `maxLength`. The request was not applied.</summary>
     public const string Full = "queue-full";
 
-    /// <summary>404. There is no such message, or not any more.</summary>
+    /// <summary>404. The message does not exist or has been deleted.</summary>
     public const string MessageNotFound = "message-not-found";
 
-    /// <summary>409. A consumer has the message; nothing was done.</summary>
+    /// <summary>409. The message is leased to a consumer. The request was not applied.</summary>
     public const string MessageLeased = "message-leased";
 }

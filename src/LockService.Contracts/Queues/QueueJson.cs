@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>The messages about queues.</summary>
+/// <summary>JSON serialization metadata for the queue types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(EnqueueRequest))]
 [JsonSerializable(typeof(EnqueueReply))]

@@ -2,17 +2,19 @@ using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using LockService.Contracts.Json;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>A queue.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Ready">Messages that can be leased.</param>
-/// <param name="Delayed">Messages that are hidden until their delays are over.</param>
-/// <param name="Leased">Messages on lease.</param>
-/// <param name="DeadLettered">Messages that were delivered too often.</param>
-/// <param name="OldestAgeMs">How long ago the oldest message that is no dead letter was enqueued, by ZooKeeper's wall clock; null if there is none.</param>
-/// <param name="Paused">Whether nobody gets messages until the queue is resumed.</param>
-/// <param name="Settings">Its settings.</param>
+/// <summary>The message counts and settings of a queue.</summary>
+/// <param name="Name">The queue's name.</param>
+/// <param name="Ready">The number of messages that are ready for delivery.</param>
+/// <param name="Delayed">The number of messages whose delay has not elapsed.</param>
+/// <param name="Leased">The number of messages that are leased to consumers (in flight).</param>
+/// <param name="DeadLettered">The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.</param>
+/// <param name="OldestAgeMs">
+/// The age of the oldest message in milliseconds, by ZooKeeper's wall clock, not counting dead letters. Null if there is no such message.
+/// </param>
+/// <param name="Paused">Whether delivery is paused.</param>
+/// <param name="Settings">The queue's settings.</param>
 public sealed record QueueReply(
     [property: Required] string Name,
     [property: Required] long Ready,
@@ -24,29 +26,41 @@ public sealed record QueueReply(
     [property: Required] QueueSettingsReply Settings
 );
 
-/// <summary>The data of an event of a queue, except `resync`, whose data is the queue's state.</summary>
-/// <param name="Name">The queue.</param>
-/// <param name="MessageId">The message that has become a dead letter.</param>
+/// <summary>The data of a queue event. The `resync` event carries the queue's state instead.</summary>
+/// <param name="Name">The queue's name.</param>
+/// <param name="MessageId">The id of the message that was dead-lettered.</param>
 public sealed record QueueEventReply([property: Required] string Name, [property: Required] string MessageId);
 
 /// <summary>A page of queues.</summary>
-/// <param name="Items">The queues in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <param name="Items">The queues, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record QueueListReply(
     [property: Required] IReadOnlyList<QueueReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
 /// <summary>The settings of a queue.</summary>
-/// <param name="MaxLength">The most messages, dead letters not counted.</param>
-/// <param name="MaxDeliveries">After how many deliveries a message becomes a dead letter; 0 for never.</param>
-/// <param name="BackoffMs">How long a message stays hidden after its first delivery has failed, doubled after each further one.</param>
-/// <param name="MaxBackoffMs">The longest time that `backoffMs` grows to.</param>
-/// <param name="OnDeadLetter">What a dead letter means for its group.</param>
-/// <param name="Deduplicate">For how long deduplication keys keep other messages out.</param>
-/// <param name="DeduplicationWindowMs">How long deduplication keys are remembered.</param>
+/// <param name="MaxLength">The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.</param>
+/// <param name="MaxDeliveries">The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.</param>
+/// <param name="BackoffMs">
+/// The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
+/// </param>
+/// <param name="MaxBackoffMs">The upper limit of the redelivery delay, in milliseconds.</param>
+/// <param name="OnDeadLetter">
+/// What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the
+/// group until the dead letter is redriven or deleted.
+/// </param>
+/// <param name="Deduplicate">
+/// How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the
+/// queue.
+/// </param>
+/// <param name="DeduplicationWindowMs">How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds.</param>
 public sealed record QueueSettingsReply(
     [property: Required] long MaxLength,
     [property: Required] long MaxDeliveries,
@@ -57,24 +71,25 @@ public sealed record QueueSettingsReply(
     [property: Required] long DeduplicationWindowMs
 );
 
-/// <summary>Messages of a queue, in the order in which they leave.</summary>
+/// <summary>A page of a queue's messages, in delivery order.</summary>
 /// <param name="Items">The messages.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
 public sealed record QueueMessagesReply(
     [property: Required] IReadOnlyList<QueueMessageReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next
 );
 
-/// <summary>A message as it is in the queue.</summary>
-/// <param name="MessageId">Its id.</param>
+/// <summary>A message in a queue, with its state and delivery history.</summary>
+/// <param name="MessageId">The message's id.</param>
 /// <param name="State">`ready`, `delayed`, `leased` or `dead`.</param>
-/// <param name="Body">The body as it was sent.</param>
-/// <param name="Priority">Its priority.</param>
-/// <param name="DeliveryCount">How often it was delivered.</param>
-/// <param name="EnqueuedAt">When it was put into the queue; for people to read.</param>
-/// <param name="Deliveries">Its last deliveries, at most 5, the latest one last.</param>
-/// <param name="GroupId">Its group, if it has one.</param>
-/// <param name="AvailableAt">When its delay is over, if it is delayed; for people to read.</param>
+/// <param name="Body">The body, exactly as it was enqueued.</param>
+/// <param name="Priority">The message's priority, from 0 (lowest) to 9 (highest).</param>
+/// <param name="DeliveryCount">The number of times that the message has been delivered.</param>
+/// <param name="EnqueuedAt">When the message was enqueued (wall-clock time, for display).</param>
+/// <param name="Deliveries">The last five deliveries at most, oldest first.</param>
+/// <param name="GroupId">The message group. Omitted if the message has none.</param>
+/// <param name="AvailableAt">When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.</param>
+/// <param name="ScheduledAt">The time of the run that enqueued the message. Omitted unless a schedule enqueued it.</param>
 public sealed record QueueMessageReply(
     [property: Required] string MessageId,
     [property: Required] string State,
@@ -84,14 +99,15 @@ public sealed record QueueMessageReply(
     [property: Required] DateTimeOffset EnqueuedAt,
     [property: Required] IReadOnlyList<DeliveryReply> Deliveries,
     string? GroupId = null,
-    DateTimeOffset? AvailableAt = null
+    DateTimeOffset? AvailableAt = null,
+    DateTimeOffset? ScheduledAt = null
 );
 
-/// <summary>A delivery of a message.</summary>
-/// <param name="At">When it began; for people to read.</param>
-/// <param name="Ended">How it ended.</param>
-/// <param name="Owner">Who got the message.</param>
-/// <param name="Reason">Why it was given back, if that was said.</param>
+/// <summary>One delivery in a message's history.</summary>
+/// <param name="At">When the message was delivered (wall-clock time, for display).</param>
+/// <param name="Ended">The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.</param>
+/// <param name="Owner">The `owner` of the consumer that received the message.</param>
+/// <param name="Reason">The reason that the consumer sent with its nack, if any.</param>
 public sealed record DeliveryReply(
     [property: Required] DateTimeOffset At,
     [property: Required] DeliveryEnd Ended,
@@ -99,24 +115,24 @@ public sealed record DeliveryReply(
     string? Reason = null
 );
 
-/// <summary>How a delivery ended.</summary>
+/// <summary>The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.</summary>
 [JsonConverter(typeof(WordConverter<DeliveryEnd>))]
 public enum DeliveryEnd
 {
-    /// <summary>It has not: a consumer has the message.</summary>
+    /// <summary>The delivery is still in progress: a consumer holds the lease.</summary>
     Leased,
 
-    /// <summary>The consumer gave the message back.</summary>
+    /// <summary>The consumer returned the message with a nack.</summary>
     Nacked,
 
-    /// <summary>The lease ended without an acknowledgement.</summary>
+    /// <summary>The lease expired without an acknowledgement.</summary>
     Expired,
 }
 
-/// <summary>What a purge did.</summary>
-/// <param name="Purged">How many messages were removed.</param>
+/// <summary>The result of a purge.</summary>
+/// <param name="Purged">The number of messages deleted.</param>
 public sealed record PurgeReply([property: Required] long Purged);
 
-/// <summary>What a redrive did.</summary>
-/// <param name="Redriven">How many dead letters are ready again.</param>
+/// <summary>The result of a redrive.</summary>
+/// <param name="Redriven">The number of dead letters requeued.</param>
 public sealed record RedriveReply([property: Required] long Redriven);

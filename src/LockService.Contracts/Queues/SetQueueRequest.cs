@@ -2,74 +2,91 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using LockService.Contracts.Json;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Queues;
 
-/// <summary>The settings of a queue. What is left out gets its default.</summary>
-public sealed record SetQueueRequest : ICheckedRequest
+/// <summary>The settings of a queue. Omitted fields are reset to their defaults.</summary>
+public sealed record SetQueueRequest : IValidatableObject
 {
     private const long MaxMaxLength = 1_000_000;
     private const long MaxMaxDeliveries = 1_000;
     private const long MinWindowMs = 1_000;
     private const long MaxWindowMs = 3_600_000;
 
-    /// <summary>The most messages, those on lease and those delayed included, dead letters not.</summary>
+    /// <summary>The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.</summary>
     [Range(1, MaxMaxLength), DefaultValue(100_000L)]
     public long MaxLength { get; set; } = 100_000;
 
-    /// <summary>How often a message is delivered before it becomes a dead letter; 0 for as often as it takes.</summary>
+    /// <summary>The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.</summary>
     [Range(0, MaxMaxDeliveries), DefaultValue(16L)]
     public long MaxDeliveries { get; set; } = 16;
 
-    /// <summary>How long a message stays hidden after its first delivery has failed, doubled after each further one.</summary>
+    /// <summary>
+    /// The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
+    /// </summary>
     [Range(0, NewMessage.MaxDelayMs), DefaultValue(0L)]
     public long BackoffMs { get; set; }
 
-    /// <summary>The longest time that `backoffMs` grows to.</summary>
+    /// <summary>The upper limit of the redelivery delay, in milliseconds. Must not be less than `backoffMs`.</summary>
     [Range(0, NewMessage.MaxDelayMs), DefaultValue(300_000L)]
     public long MaxBackoffMs { get; set; } = 300_000;
 
-    /// <summary>What a dead letter means for its group.</summary>
+    /// <summary>
+    /// What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks
+    /// the group until the dead letter is redriven or deleted.
+    /// </summary>
     [DefaultValue("continue")]
     public DeadLetterEffect OnDeadLetter { get; set; }
 
-    /// <summary>For how long a deduplication key keeps other messages out.</summary>
+    /// <summary>
+    /// How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in
+    /// the queue.
+    /// </summary>
     [DefaultValue("window")]
     public DeduplicationScope Deduplicate { get; set; }
 
-    /// <summary>How long a deduplication key is remembered.</summary>
+    /// <summary>How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds.</summary>
     [Range(MinWindowMs, MaxWindowMs), DefaultValue(300_000L)]
     public long DeduplicationWindowMs { get; set; } = 300_000;
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        errors.RequireRange("maxLength", MaxLength, 1, MaxMaxLength);
-        errors.RequireRange("maxDeliveries", MaxDeliveries, 0, MaxMaxDeliveries);
-        errors.RequireRange("backoffMs", BackoffMs, 0, NewMessage.MaxDelayMs);
-        errors.RequireRange("maxBackoffMs", MaxBackoffMs, 0, NewMessage.MaxDelayMs);
-        errors.RequireRange("deduplicationWindowMs", DeduplicationWindowMs, MinWindowMs, MaxWindowMs);
+        if (BackoffMs > MaxBackoffMs && MaxBackoffMs >= 0)
+        {
+            yield return ValidationErrors.For(
+                nameof(BackoffMs),
+                $"must not be greater than maxBackoffMs ({MaxBackoffMs}), but is {BackoffMs}. Set maxBackoffMs as well."
+            );
+        }
     }
 }
 
-/// <summary>What a dead letter means for its group.</summary>
+/// <summary>
+/// What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the
+/// group until the dead letter is redriven or deleted.
+/// </summary>
 [JsonConverter(typeof(WordConverter<DeadLetterEffect>))]
 public enum DeadLetterEffect
 {
     /// <summary>The next message of the group is delivered.</summary>
     Continue,
 
-    /// <summary>No message of the group is delivered until the dead letter is put back or removed.</summary>
+    /// <summary>The group is blocked until the dead letter is redriven or deleted.</summary>
     Stop,
 }
 
-/// <summary>For how long a deduplication key keeps other messages out.</summary>
+/// <summary>
+/// How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the
+/// queue.
+/// </summary>
 [JsonConverter(typeof(WordConverter<DeduplicationScope>))]
 public enum DeduplicationScope
 {
-    /// <summary>For `deduplicationWindowMs`.</summary>
+    /// <summary>The key is remembered for `deduplicationWindowMs`.</summary>
     Window,
 
-    /// <summary>As long as the message is in the queue, dead letters included.</summary>
+    /// <summary>The key is remembered while its message is in the queue, even as a dead letter.</summary>
     UntilAcked,
 }

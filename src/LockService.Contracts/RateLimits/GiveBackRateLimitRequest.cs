@@ -1,15 +1,12 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>What was taken from a rate limit and not used.</summary>
-public sealed record GiveBackRateLimitRequest : ICheckedRequest
+/// <summary>Tokens that were taken from a rate limit but not used.</summary>
+public sealed record GiveBackRateLimitRequest
 {
-    /// <summary>How much of it.</summary>
+    /// <summary>The number of tokens to give back.</summary>
     [Range(1, TakeRateLimitRequest.MaxLimit), DefaultValue(1L)]
     public long Cost { get; set; } = 1;
-
-    /// <inheritdoc/>
-    public void Check(RequestErrors errors) => errors.RequireRange("cost", Cost, 1, TakeRateLimitRequest.MaxLimit);
 }

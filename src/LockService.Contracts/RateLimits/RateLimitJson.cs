@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>The messages about rate limits.</summary>
+/// <summary>JSON metadata for the requests and responses of rate limits.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(TakeRateLimitRequest))]
 [JsonSerializable(typeof(TakeRateLimitReply))]

@@ -1,24 +1,24 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>The codes of the problems that only rate limits have.</summary>
+/// <summary>The error codes that are specific to rate limits.</summary>
 public static class RateLimitErrorCodes
 {
-    /// <summary>429. There is not enough left, and nothing was taken. Told as <see cref="RateLimitedProblem"/>.</summary>
+    /// <summary>429. Too few tokens are available, and none were taken. The body is a <see cref="RateLimitedProblem"/>.</summary>
     public const string RateLimited = "rate-limited";
 }
 
-/// <summary>There is not enough left of a rate limit. Nothing was taken, also not from other limits of the same request.</summary>
+/// <summary>A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request.</summary>
 public sealed record RateLimitedProblem : Problem
 {
-    /// <summary>With rate-limited: the limit.</summary>
+    /// <summary>The name of the limit that has too few tokens.</summary>
     public string? Name { get; init; }
 
-    /// <summary>With rate-limited: false.</summary>
+    /// <summary>Always false.</summary>
     public bool? Allowed { get; init; }
 
-    /// <summary>With rate-limited: how much can be taken at once now.</summary>
+    /// <summary>The number of tokens that can be taken without waiting.</summary>
     public long? Remaining { get; init; }
 
-    /// <summary>With rate-limited: when the limit is full again if nobody takes from it.</summary>
+    /// <summary>The time in milliseconds until the whole limit is available again, if nothing more is taken.</summary>
     public long? ResetMs { get; init; }
 }

@@ -1,14 +1,14 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>What was taken from a rate limit.</summary>
-/// <param name="Name">The limit.</param>
-/// <param name="Allowed">True: there was enough.</param>
-/// <param name="Remaining">How much can be taken at once now.</param>
-/// <param name="RetryAfterMs">0: there is nothing to wait for.</param>
-/// <param name="ResetMs">When the limit is full again if nobody takes from it.</param>
+/// <summary>The result of a successful take from a rate limit.</summary>
+/// <param name="Name">The name of the limit.</param>
+/// <param name="Allowed">Always true. A rejected take is a 429.</param>
+/// <param name="Remaining">The tokens that can now be taken without waiting.</param>
+/// <param name="RetryAfterMs">Always 0 in a successful response.</param>
+/// <param name="ResetMs">The time in milliseconds until the whole limit is available again, if nothing more is taken.</param>
 public sealed record TakeRateLimitReply(
     [property: Required] string Name,
     [property: Required] bool Allowed,
@@ -17,19 +17,19 @@ public sealed record TakeRateLimitReply(
     [property: Required] long ResetMs
 );
 
-/// <summary>What was taken from several rate limits.</summary>
-/// <param name="Limits">In the order of the request.</param>
+/// <summary>The result of a successful take from several rate limits.</summary>
+/// <param name="Limits">One result per limit, in the order of the request.</param>
 public sealed record TakeRateLimitsReply([property: Required] IReadOnlyList<TakeRateLimitReply> Limits);
 
-/// <summary>A rate limit, under the figures of the last request.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Limit">How much may be taken in each window, or in each period.</param>
-/// <param name="WindowMs">The window; left out with a period.</param>
-/// <param name="Burst">The most that can be taken at once: what was asked for, or the limit.</param>
-/// <param name="Remaining">How much can be taken at once.</param>
-/// <param name="ResetMs">When it is full again.</param>
-/// <param name="Period">`day` or `month`; left out with a window.</param>
-/// <param name="TimeZone">With a period: where its days are those of the calendar.</param>
+/// <summary>The state of a rate limit, under the parameters of the last successful take.</summary>
+/// <param name="Name">The name of the limit.</param>
+/// <param name="Limit">The number of tokens per window or period.</param>
+/// <param name="WindowMs">The length of the window in milliseconds. Omitted for a period.</param>
+/// <param name="Burst">The most tokens that can be taken at once: the burst, or the limit if there is no burst.</param>
+/// <param name="Remaining">The tokens that can be taken without waiting.</param>
+/// <param name="ResetMs">The time in milliseconds until the whole limit is available again, if nothing more is taken.</param>
+/// <param name="Period">`day` or `month`. Omitted for a window.</param>
+/// <param name="TimeZone">The IANA time zone of the period, in its canonical spelling. Omitted for a window.</param>
 public sealed record RateLimitReply(
     [property: Required] string Name,
     [property: Required] long Limit,
@@ -41,12 +41,16 @@ public sealed record RateLimitReply(
     string? TimeZone = null
 );
 
-/// <summary>A page of rate limits that are not full.</summary>
-/// <param name="Items">The limits in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <summary>A page of the rate limits from which tokens were taken recently.</summary>
+/// <param name="Items">The limits, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record RateLimitListReply(
     [property: Required] IReadOnlyList<RateLimitReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );

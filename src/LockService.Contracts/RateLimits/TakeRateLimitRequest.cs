@@ -1,12 +1,15 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>What to take from a rate limit, and how much that lets through. The figures of each request count; what was taken stays when they change.</summary>
-public sealed record TakeRateLimitRequest : IWaitingRequest
+/// <summary>
+/// A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken.
+/// </summary>
+public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
 {
-    /// <summary>The largest limit and burst.</summary>
+    /// <summary>The maximum value of a limit or burst.</summary>
     public const long MaxLimit = 1_000_000_000;
 
     /// <summary>The shortest window, in milliseconds.</summary>
@@ -15,92 +18,72 @@ public sealed record TakeRateLimitRequest : IWaitingRequest
     /// <summary>The longest window, 31 days, in milliseconds.</summary>
     public const long MaxWindowMs = 2_678_400_000;
 
-    /// <summary>The periods that a limit can have instead of a window.</summary>
-    public const string PeriodPattern = "^(day|month)$";
-
-    /// <summary>The time zone that counts if none is given.</summary>
+    /// <summary>The default time zone of a period.</summary>
     public const string DefaultTimeZone = "UTC";
 
-    /// <summary>How much to take; 0 only looks.</summary>
+    /// <summary>The number of tokens to take; 0 only reads the state.</summary>
     [Range(0, MaxLimit), DefaultValue(1L)]
     public long Cost { get; set; } = 1;
 
-    /// <summary>How much may be taken in each window, or in each period.</summary>
+    /// <summary>The number of tokens per window or period.</summary>
     [Required, Range(1, MaxLimit)]
     public long? Limit { get; set; }
 
-    /// <summary>The window. Either this or `period` is required.</summary>
+    /// <summary>The length of the window in milliseconds. Either this or `period` is required.</summary>
     [Range(MinWindowMs, MaxWindowMs)]
     public long? WindowMs { get; set; }
 
-    /// <summary>`day` or `month`: the limit is full again when the next one begins in `timeZone`.</summary>
-    [RegularExpression(PeriodPattern)]
+    /// <summary>`day` or `month`: the count resets at the start of each calendar day or month in `timeZone`.</summary>
+    [AllowedValues("day", "month", null)]
     public string? Period { get; set; }
 
-    /// <summary>With `period`: a time zone by its IANA name, such as `Europe/Berlin`.</summary>
-    [StringLength(100, MinimumLength = 1), DefaultValue(DefaultTimeZone)]
+    /// <summary>With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored.</summary>
+    [TimeZoneName, DefaultValue(DefaultTimeZone)]
     public string? TimeZone { get; set; }
 
-    /// <summary>With `windowMs`: the most that can be taken at once after a pause. The limit then refills steadily, and a window can have as much more.</summary>
+    /// <summary>With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.</summary>
     [Range(1, MaxLimit)]
     public long? Burst { get; set; }
 
-    /// <summary>How long to wait if there is not enough; 0 to be refused at once. Callers are served in the order in which they came.</summary>
+    /// <summary>How long to wait for the tokens, in milliseconds; 0 rejects at once. Waiters are served in arrival order.</summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors) => Check(errors, "");
-
-    /// <summary>The same for one of several; its members are named with what is before them.</summary>
-    internal void Check(RequestErrors errors, string before)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        Require(errors, $"{before}limit", Limit, 1, MaxLimit);
         if (Period is null)
         {
-            Require(errors, $"{before}windowMs", WindowMs, MinWindowMs, MaxWindowMs);
-            Refuse($"{before}timeZone", TimeZone, "needs a period.");
+            if (WindowMs is null)
+            {
+                yield return ValidationErrors.For(nameof(WindowMs), "is required unless period is given.");
+            }
+
+            if (TimeZone is not null)
+            {
+                yield return ValidationErrors.For(nameof(TimeZone), "can only be given together with period.");
+            }
         }
         else
         {
-            Refuse($"{before}period", Period is "day" or "month" ? null : Period, "must be day or month.");
-            Refuse($"{before}windowMs", WindowMs, "cannot be beside a period.");
-            Refuse($"{before}burst", Burst, "cannot be beside a period.");
-            if (
-                TimeZone is not null
-                && !(SetScheduleRequest.ZoneName().IsMatch(TimeZone) && TimeZoneInfo.TryFindSystemTimeZoneById(TimeZone, out _))
-            )
+            if (WindowMs is not null)
             {
-                errors.Add($"{before}timeZone", "is no time zone that the service knows.");
+                yield return ValidationErrors.For(nameof(WindowMs), "cannot be given together with period.");
+            }
+
+            if (Burst is not null)
+            {
+                yield return ValidationErrors.For(nameof(Burst), "cannot be given together with period.");
             }
         }
 
-        errors.RequireRange($"{before}burst", Burst ?? 1, 1, MaxLimit);
-        errors.RequireRange($"{before}waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange($"{before}cost", Cost, 0, MaxLimit);
-        if ((Burst ?? Limit) is { } most && Cost > most)
+        long? capacity = Burst ?? Limit;
+        if (Cost > capacity)
         {
-            errors.Add($"{before}cost", FormattableString.Invariant($"must not be above {most}: there can never be as much at once."));
-        }
-
-        void Refuse(string member, object? value, string message)
-        {
-            if (value is not null)
-            {
-                errors.Add(member, message);
-            }
-        }
-    }
-
-    private static void Require(RequestErrors errors, string member, long? value, long min, long max)
-    {
-        if (value is { } given)
-        {
-            errors.RequireRange(member, given, min, max);
-        }
-        else
-        {
-            errors.Add(member, "is required.");
+            yield return ValidationErrors.For(
+                nameof(Cost),
+                $"must not be greater than {capacity}, the most that is ever available at once, but is {Cost}."
+            );
         }
     }
 }

@@ -1,51 +1,29 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.RateLimits;
 
-/// <summary>What to take from several rate limits: from all of them, or from none.</summary>
-public sealed record TakeRateLimitsRequest : ICheckedRequest
+/// <summary>A request to take tokens from several rate limits atomically: from all of them or from none.</summary>
+public sealed record TakeRateLimitsRequest : IValidatableObject
 {
-    /// <summary>The most limits of one request.</summary>
+    /// <summary>The maximum number of limits in one request.</summary>
     public const int MaxLimits = 100;
 
-    /// <summary>1 to 100 limits, each once.</summary>
-    [Required, MinLength(1), MaxLength(MaxLimits)]
+    /// <summary>1 to 100 limits with distinct names.</summary>
+    [Required, Length(1, MaxLimits)]
     public IReadOnlyList<RateLimitToTake> Limits { get; set; } = [];
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
-    {
-        if (Limits.Count is 0 or > MaxLimits)
-        {
-            errors.Add("limits", $"must have 1 to {MaxLimits} items.");
-            return;
-        }
-
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        for (int i = 0; i < Limits.Count; i++)
-        {
-            if (Limits[i] is not { } one)
-            {
-                errors.Add($"limits[{i}]", "must be an object.");
-            }
-            else if (errors.RequireName($"limits[{i}].name", one.Name))
-            {
-                one.WithoutName.Check(errors, $"limits[{i}].");
-                if (!seen.Add(one.Name))
-                {
-                    errors.Add($"limits[{i}].name", $"is '{one.Name}' a second time: each limit can be named once.");
-                }
-            }
-        }
-    }
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
+        ValidationErrors.Duplicates(Limits.Select(item => item?.Name), index => $"limits[{index}].name");
 }
 
-/// <summary>What to take from one of several rate limits; the same as in a request for one.</summary>
-public sealed record RateLimitToTake
+/// <summary>A take from one of several rate limits, with the same fields as a single take.</summary>
+public sealed record RateLimitToTake : IValidatableObject
 {
-    /// <summary>The limit.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The name of the limit.</summary>
+    [Required, ResourceName("rate-limits", "use")]
     public string Name { get; set; } = "";
 
     /// <inheritdoc cref="TakeRateLimitRequest.Cost"/>
@@ -61,11 +39,11 @@ public sealed record RateLimitToTake
     public long? WindowMs { get; set; }
 
     /// <inheritdoc cref="TakeRateLimitRequest.Period"/>
-    [RegularExpression(TakeRateLimitRequest.PeriodPattern)]
+    [AllowedValues("day", "month", null)]
     public string? Period { get; set; }
 
     /// <inheritdoc cref="TakeRateLimitRequest.TimeZone"/>
-    [StringLength(100, MinimumLength = 1), DefaultValue(TakeRateLimitRequest.DefaultTimeZone)]
+    [TimeZoneName, DefaultValue(TakeRateLimitRequest.DefaultTimeZone)]
     public string? TimeZone { get; set; }
 
     /// <inheritdoc cref="TakeRateLimitRequest.Burst"/>
@@ -76,7 +54,7 @@ public sealed record RateLimitToTake
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
-    /// <summary>The same as a request for this limit alone.</summary>
+    /// <summary>The equivalent request for this limit alone.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public TakeRateLimitRequest WithoutName =>
         new()
@@ -89,4 +67,7 @@ public sealed record RateLimitToTake
             Burst = Burst,
             WaitMs = WaitMs,
         };
+
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) => WithoutName.Validate(validationContext);
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Schedules;
 
-/// <summary>The messages about schedules.</summary>
+/// <summary>JSON metadata for the requests and responses of schedules.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(SetScheduleRequest))]
 [JsonSerializable(typeof(ScheduleReply))]

@@ -1,75 +1,70 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>What an acquisition of permits asks for. Every member may be left out.</summary>
-public sealed record AcquirePermitsRequest : IWaitingRequest
+/// <summary>A request to acquire permits from a semaphore. All fields are optional.</summary>
+public sealed record AcquirePermitsRequest : IWaitingRequest, IValidatableObject
 {
-    /// <summary>How many permits, all or none of them; of a pool, how many members.</summary>
+    /// <summary>The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none.</summary>
     [Range(1, SetSemaphoreRequest.MaxLimit), DefaultValue(1L)]
     public long Permits { get; set; } = 1;
 
     /// <summary>
-    /// How many permits the semaphore has. If there is none of that name, this makes it, for as long as anybody uses it. Another limit than the one in force
-    /// is refused as `limit-mismatch`.
+    /// The semaphore's total number of permits. If the semaphore does not exist, it is created with this limit and exists while it has
+    /// holders or waiters. If it exists with a different limit, the request fails with `limit-mismatch`.
     /// </summary>
     [Range(1, SetSemaphoreRequest.MaxLimit)]
     public long? Limit { get; set; }
 
-    /// <summary>How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer.</summary>
+    /// <summary>
+    /// The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`,
+    /// counted from when you sent this request.
+    /// </summary>
     [Range(LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs), DefaultValue(LeaseLimits.DefaultTtlMs)]
     public long TtlMs { get; set; } = LeaseLimits.DefaultTtlMs;
 
     /// <summary>
-    /// A lease of your own on permits of this semaphore: you get it back, renewed for `ttlMs` but never to less than it has. No further permits are taken, and the other
-    /// members do not count then.
+    /// The id of a lease that you already hold on this semaphore. The service returns the same lease, renewed for `ttlMs` but never
+    /// shortened. No additional permits are acquired, and the other fields are ignored.
     /// </summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    [LeaseId]
     public string? LeaseId { get; set; }
 
-    /// <summary>How long to wait in the queue if there are not enough free permits; 0 to be refused at once. Advised: 50 s or less behind proxies.</summary>
+    /// <summary>
+    /// How long to wait if too few permits are available, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind
+    /// a proxy.
+    /// </summary>
     [Range(0, LeaseLimits.MaxWaitMs), DefaultValue(0)]
     public long WaitMs { get; set; }
 
     /// <summary>
-    /// The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority.
+    /// Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the
+    /// longest-waiting client is next after it has been overtaken nine times.
     /// </summary>
     [Range(0, LeaseLimits.MaxPriority), DefaultValue(0)]
     public long Priority { get; set; }
 
-    /// <summary>Who asks, for people to read; not an identity. The caller's address if left out.</summary>
-    [StringLength(AcquireRequest.MaxOwnerLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address.
+    /// </summary>
+    [Text(AcquireRequest.MaxOwnerLength)]
     public string? Owner { get; set; }
 
-    /// <summary>Texts that everybody may see who reads the semaphore; at most 4 KiB together, as JSON.</summary>
+    /// <summary>String key-value pairs that are visible to every client that can read the semaphore. At most 4 KiB as JSON.</summary>
+    [MaxJsonBytes(AcquireRequest.MaxMetadataBytes)]
     public IReadOnlyDictionary<string, string> Metadata { get; set; } = s_none;
 
     private static readonly Dictionary<string, string> s_none = [];
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        errors.RequireRange("limit", Limit ?? 1, 1, SetSemaphoreRequest.MaxLimit);
-        errors.RequireRange(
-            "permits",
-            Permits,
-            1,
-            Limit is > 0 and <= SetSemaphoreRequest.MaxLimit ? Limit.Value : SetSemaphoreRequest.MaxLimit
-        );
-        errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
-        errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
-        errors.RequireRange("priority", Priority, 0, LeaseLimits.MaxPriority);
-        if (Owner is not null)
+        if (Limit > 0 && Permits > Limit)
         {
-            errors.RequireText("owner", Owner, AcquireRequest.MaxOwnerLength);
+            yield return ValidationErrors.For(nameof(Permits), $"must be an integer from 1 to {Limit}, but is {Permits}.");
         }
-
-        if (LeaseId is not null)
-        {
-            errors.RequireLeaseId("leaseId", LeaseId);
-        }
-
-        errors.RequireMetadata("metadata", Metadata, AcquireRequest.MaxMetadataBytes);
     }
 }

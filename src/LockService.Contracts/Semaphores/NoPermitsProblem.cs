@@ -1,27 +1,31 @@
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>The codes of the problems that only semaphores have.</summary>
+/// <summary>Error codes specific to semaphores.</summary>
 public static class SemaphoreErrorCodes
 {
-    /// <summary>409. There are not enough free permits, and the time to wait is zero or has run out. Told as <see cref="NoPermitsProblem"/>.</summary>
+    /// <summary>
+    /// 409. Too few permits are available, and `waitMs` was 0 or has elapsed. The body is a <see cref="NoPermitsProblem"/>.
+    /// </summary>
     public const string NoPermits = "no-permits";
 
-    /// <summary>409. The semaphore is not removed while somebody uses it.</summary>
+    /// <summary>409. The semaphore cannot be deleted because it has holders or waiters.</summary>
     public const string InUse = "in-use";
 }
 
-/// <summary>There are not enough free permits, with everything a caller needs to decide whether to try again.</summary>
+/// <summary>
+/// Too few permits are available. The fields describe the semaphore's holders and waiters, to help you decide whether to retry.
+/// </summary>
 public sealed record NoPermitsProblem : Problem
 {
-    /// <summary>With no-permits: how many permits there are.</summary>
+    /// <summary>The total number of permits.</summary>
     public int? Limit { get; init; }
 
-    /// <summary>With no-permits: how many of them nobody holds.</summary>
+    /// <summary>The number of permits that are not held.</summary>
     public int? Available { get; init; }
 
-    /// <summary>With no-permits: who holds the others.</summary>
+    /// <summary>The current holders.</summary>
     public IReadOnlyList<PermitHolderReply>? Holders { get; init; }
 
-    /// <summary>With no-permits: how many wait.</summary>
+    /// <summary>The number of waiters.</summary>
     public int? QueueLength { get; init; }
 }

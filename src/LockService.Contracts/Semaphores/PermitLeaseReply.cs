@@ -1,20 +1,28 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>A lease on permits, granted or renewed.</summary>
-/// <param name="Name">The semaphore.</param>
-/// <param name="Permits">How many permits it is for.</param>
-/// <param name="Members">Of a pool: which members are yours alone for as long as the lease lasts. Left out otherwise.</param>
-/// <param name="LeaseId">The secret that renews and releases the lease. Nobody else is shown it.</param>
-/// <param name="FencingToken">
-/// Rises with every grant of one member of a pool: hand it to that member, to refuse older ones. Holders of the permits of other semaphores may have the same one.
+/// <summary>A granted or renewed lease on permits of a semaphore.</summary>
+/// <param name="Name">The semaphore's name.</param>
+/// <param name="Permits">The number of permits held.</param>
+/// <param name="Members">For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted.</param>
+/// <param name="LeaseId">
+/// The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.
 /// </param>
-/// <param name="Owner">As given, or the caller's address.</param>
-/// <param name="TtlMs">The lease ends this long after the request was sent, plus `waitedMs`.</param>
-/// <param name="WaitedMs">How much of the request's duration was waiting, rounded down; 0 for a renewal.</param>
-/// <param name="AcquiredAt">When the permits were granted; for people to read, never for safety.</param>
-/// <param name="ExpiresAt">When the lease ends if it is not renewed; for people to read, never for safety.</param>
+/// <param name="FencingToken">
+/// The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain
+/// semaphore, several holders can have the same token.
+/// </param>
+/// <param name="Owner">The `owner` sent with the request, or the client's IP address if none was sent.</param>
+/// <param name="TtlMs">
+/// The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
+/// </param>
+/// <param name="WaitedMs">How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.</param>
+/// <param name="AcquiredAt">When the permits were granted (wall-clock time, for display).</param>
+/// <param name="ExpiresAt">
+/// When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop
+/// work.
+/// </param>
 public sealed record PermitLeaseReply(
     [property: Required] string Name,
     [property: Required] int Permits,

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>The messages about semaphores.</summary>
+/// <summary>JSON serialization metadata for the semaphore types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(SetSemaphoreRequest))]
 [JsonSerializable(typeof(AcquirePermitsRequest))]

@@ -1,16 +1,16 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>How many permits a semaphore has, who holds them and who waits.</summary>
-/// <param name="Name">The semaphore.</param>
-/// <param name="Limit">How many permits there are.</param>
-/// <param name="Available">How many of them nobody holds.</param>
-/// <param name="Members">The members of a pool; left out otherwise.</param>
+/// <summary>The limit, holders and waiters of a semaphore.</summary>
+/// <param name="Name">The semaphore's name.</param>
+/// <param name="Limit">The total number of permits.</param>
+/// <param name="Available">The number of permits that are not held.</param>
+/// <param name="Members">For a pool: all of its members. Otherwise omitted.</param>
 /// <param name="Holders">The first 100 holders.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
-/// <param name="QueueLength">The number of all waiters.</param>
+/// <param name="QueueLength">The total number of waiters.</param>
 public sealed record SemaphoreReply(
     [property: Required] string Name,
     [property: Required] int Limit,
@@ -22,13 +22,13 @@ public sealed record SemaphoreReply(
 );
 
 /// <summary>A holder of permits.</summary>
-/// <param name="Owner">Who holds them, as that caller named itself.</param>
-/// <param name="Permits">How many.</param>
-/// <param name="Members">Of a pool: which members. Left out otherwise.</param>
-/// <param name="FencingToken">Its token.</param>
-/// <param name="AcquiredAt">Since when; for people to read.</param>
-/// <param name="RemainingMs">About how much is left of its lease.</param>
-/// <param name="Metadata">What it wanted others to see.</param>
+/// <param name="Owner">The `owner` that the holder sent, or its IP address.</param>
+/// <param name="Permits">The number of permits held.</param>
+/// <param name="Members">For a pool: the members held. Otherwise omitted.</param>
+/// <param name="FencingToken">The holder's fencing token.</param>
+/// <param name="AcquiredAt">When the permits were granted (wall-clock time, for display).</param>
+/// <param name="RemainingMs">The approximate time left on the holder's lease, in milliseconds.</param>
+/// <param name="Metadata">The metadata that the holder sent with its request.</param>
 public sealed record PermitHolderReply(
     [property: Required] string Owner,
     [property: Required] int Permits,
@@ -39,11 +39,11 @@ public sealed record PermitHolderReply(
     [property: Required] IReadOnlyDictionary<string, string> Metadata
 );
 
-/// <summary>A waiter for permits.</summary>
-/// <param name="Position">Its place in the queue, from 1.</param>
-/// <param name="Owner">Who waits, as that caller named itself.</param>
-/// <param name="Permits">How many it wants.</param>
-/// <param name="WaitingMs">About how long it has been waiting.</param>
+/// <summary>A client that is waiting for permits.</summary>
+/// <param name="Position">The waiter's queue position, starting at 1.</param>
+/// <param name="Owner">The `owner` that the waiter sent, or its IP address.</param>
+/// <param name="Permits">The number of permits requested.</param>
+/// <param name="WaitingMs">The approximate time that the waiter has been waiting, in milliseconds.</param>
 public sealed record PermitWaiterReply(
     [property: Required] int Position,
     [property: Required] string Owner,
@@ -52,22 +52,28 @@ public sealed record PermitWaiterReply(
 );
 
 /// <summary>A page of semaphores.</summary>
-/// <param name="Items">The semaphores in the order of their names.</param>
-/// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
-/// <param name="Prefixes">With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it.</param>
+/// <param name="Items">The semaphores, sorted by name.</param>
+/// <param name="Next">The cursor to pass as `after` to get the next page, or null on the last page.</param>
+/// <param name="Prefixes">
+/// The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given.
+/// </param>
+/// <param name="Unreadable">The resources in this range whose stored data cannot be read. Omitted if there are none.</param>
 public sealed record SemaphoreListReply(
     [property: Required] IReadOnlyList<SemaphoreReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null
+    IReadOnlyList<string>? Prefixes = null,
+    IReadOnlyList<UnreadableReply>? Unreadable = null
 );
 
-/// <summary>The data of an event of a semaphore, except `resync`, whose data is the semaphore's state.</summary>
-/// <param name="Name">The semaphore.</param>
-/// <param name="Owner">Who holds, held or waits.</param>
-/// <param name="Permits">How many permits it is about.</param>
-/// <param name="Members">Of a pool: which members the holder has or had.</param>
-/// <param name="FencingToken">The holder's token.</param>
-/// <param name="RemainingMs">About how much is left of the lease: for `acquired`, `renewed` and `expiring-soon`.</param>
+/// <summary>The data of a semaphore event. The `resync` event carries the semaphore's state instead.</summary>
+/// <param name="Name">The semaphore's name.</param>
+/// <param name="Owner">The owner of the holder or waiter that the event is about.</param>
+/// <param name="Permits">The number of permits held or requested.</param>
+/// <param name="Members">For a pool: the members that the holder has or had.</param>
+/// <param name="FencingToken">The holder's fencing token.</param>
+/// <param name="RemainingMs">
+/// The approximate time left on the lease, in milliseconds. Present in `acquired`, `renewed` and `expiring-soon` events.
+/// </param>
 public sealed record SemaphoreEventReply(
     [property: Required] string Name,
     string? Owner,

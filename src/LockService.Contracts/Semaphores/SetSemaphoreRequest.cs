@@ -1,64 +1,35 @@
 using System.ComponentModel.DataAnnotations;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Semaphores;
 
-/// <summary>How many permits a semaphore has, or, of a pool, which: one of the two.</summary>
-public sealed record SetSemaphoreRequest : ICheckedRequest
+/// <summary>The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources.</summary>
+public sealed record SetSemaphoreRequest : IValidatableObject
 {
-    /// <summary>The most permits.</summary>
+    /// <summary>The maximum number of permits.</summary>
     public const long MaxLimit = 1_000_000;
 
-    /// <summary>The most members of a pool.</summary>
+    /// <summary>The maximum number of members in a pool.</summary>
     public const int MaxMembers = 500;
 
-    /// <summary>How many permits there are.</summary>
+    /// <summary>The total number of permits.</summary>
     [Range(1, MaxLimit)]
     public long? Limit { get; set; }
 
-    /// <summary>The members of a pool, each once: whoever acquires is told which ones it has for itself.</summary>
-    [MinLength(1), MaxLength(MaxMembers)]
+    /// <summary>The unique names of the pool's members. Each grant names the members that its holder may use exclusively.</summary>
+    [Length(1, MaxMembers), Name]
     public IReadOnlyList<string>? Members { get; set; }
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        errors.RequireRange("limit", Limit ?? 1, 1, MaxLimit);
         if (Members is null)
         {
-            if (Limit is null)
-            {
-                errors.Add("limit", "is required, unless there are members.");
-            }
-        }
-        else if (Limit is not null)
-        {
-            errors.Add("limit", "must not be given together with members: a pool has as many permits as members.");
-        }
-        else
-        {
-            CheckMembers(errors, Members);
-        }
-    }
-
-    private static void CheckMembers(RequestErrors errors, IReadOnlyList<string> members)
-    {
-        if (members.Count is 0 or > MaxMembers)
-        {
-            errors.Add("members", $"must have 1 to {MaxMembers} items.");
-            return;
+            return Limit is null ? [ValidationErrors.For(nameof(Limit), "is required unless members is given.")] : [];
         }
 
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        for (int i = 0; i < members.Count; i++)
-        {
-            if (!ResourceNames.IsValid(members[i]))
-            {
-                errors.Add($"members[{i}]", ResourceNames.Rule);
-            }
-            else if (!seen.Add(members[i]))
-            {
-                errors.Add($"members[{i}]", $"is '{members[i]}' a second time: each member can be named once.");
-            }
-        }
+        return Limit is null
+            ? ValidationErrors.Duplicates(Members, index => $"members[{index}]")
+            : [ValidationErrors.For(nameof(Limit), "cannot be given together with members: a pool has one permit per member.")];
     }
 }

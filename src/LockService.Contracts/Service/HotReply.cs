@@ -1,30 +1,30 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Service;
 
-/// <summary>The resources that callers of one instance wanted most.</summary>
-/// <param name="By">By what they are compared: `waits`, `holds` or `churn`.</param>
-/// <param name="WindowMs">How long what callers did counts.</param>
-/// <param name="Items">Those that had most come first.</param>
+/// <summary>The most contended resources on one instance.</summary>
+/// <param name="By">The measure by which the items are ranked: `waits`, `holds` or `churn`.</param>
+/// <param name="WindowMs">The length of the recent period that the statistics cover, in milliseconds.</param>
+/// <param name="Items">The resources, highest first.</param>
 public sealed record HotReply(
     [property: Required] string By,
     [property: Required] long WindowMs,
     [property: Required] IReadOnlyList<HotResourceReply> Items
 );
 
-/// <summary>What callers did with one resource.</summary>
-/// <param name="Kind">As in its route: `locks`, `elections`, `semaphores` or `once`.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Grants">Leases that were granted.</param>
-/// <param name="Refusals">Requests that were told that it is taken.</param>
-/// <param name="Waits">Requests that waited in the queue, whatever became of them.</param>
-/// <param name="WaitedMs">How long they did, all together.</param>
-/// <param name="HeldMs">How long leases were held, all together; those that are held now count, too.</param>
+/// <summary>The usage statistics of one resource.</summary>
+/// <param name="Kind">The kind of resource: `locks`, `elections`, `semaphores` or `once`.</param>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Grants">The number of leases granted.</param>
+/// <param name="Rejections">The number of requests rejected because the resource was unavailable.</param>
+/// <param name="Waits">The number of requests that had to wait, whether or not they succeeded.</param>
+/// <param name="WaitedMs">The total time that requests waited, in milliseconds.</param>
+/// <param name="HeldMs">The total time that leases were held, in milliseconds, including leases that are still held.</param>
 public sealed record HotResourceReply(
     [property: Required] string Kind,
     [property: Required] string Name,
     [property: Required] long Grants,
-    [property: Required] long Refusals,
+    [property: Required] long Rejections,
     [property: Required] long Waits,
     [property: Required] long WaitedMs,
     [property: Required] long HeldMs

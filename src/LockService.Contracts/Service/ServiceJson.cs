@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Service;
 
-/// <summary>What the service tells of itself.</summary>
+/// <summary>JSON serialization metadata for the status, health and hot-resource types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(StatusReply))]
 [JsonSerializable(typeof(ProbeReply))]

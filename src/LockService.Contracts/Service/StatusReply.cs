@@ -1,26 +1,30 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Service;
 
-/// <summary>The state of the instance that answers.</summary>
+/// <summary>The status of the instance that handled the request.</summary>
 /// <param name="Version">The service's version.</param>
-/// <param name="InstanceId">Random, new with every start.</param>
-/// <param name="Draining">Whether it is shutting down.</param>
-/// <param name="ZooKeeper">Its connection to ZooKeeper.</param>
+/// <param name="InstanceId">A random id that the instance generates at every start.</param>
+/// <param name="Draining">Whether the instance is shutting down.</param>
+/// <param name="ZooKeeper">The instance's connection to ZooKeeper.</param>
 public sealed record StatusReply(
     [property: Required] string Version,
     [property: Required] string InstanceId,
     [property: Required] bool Draining,
     [property: Required] ZooKeeperReply ZooKeeper
-);
+)
+{
+    /// <summary>True while the disk of the embedded store is full and new data is rejected; otherwise absent.</summary>
+    public bool? DiskFull { get; init; }
+}
 
 /// <summary>An instance's connection to ZooKeeper.</summary>
 /// <param name="State">`connecting`, `connected` or `ended`.</param>
 /// <param name="SessionId">The session's id in hexadecimal; null before the first connection.</param>
-/// <param name="SessionTimeoutMs">The timeout that the servers granted; null before the first connection.</param>
-/// <param name="Server">The server in use; `inside` if the service keeps its state itself; null while there is none.</param>
-/// <param name="Ensemble">The configured servers; none if the service keeps its state itself.</param>
+/// <param name="SessionTimeoutMs">The session timeout negotiated with ZooKeeper, in milliseconds; null before the first connection.</param>
+/// <param name="Server">The server in use; `embedded` for the embedded store; null while there is none.</param>
+/// <param name="Ensemble">The configured ZooKeeper servers. Empty if the instance uses the embedded store.</param>
 public sealed record ZooKeeperReply(
     [property: Required] string State,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? SessionId,
@@ -29,6 +33,6 @@ public sealed record ZooKeeperReply(
     [property: Required] IReadOnlyList<string> Ensemble
 );
 
-/// <summary>The answer of a health probe that succeeds.</summary>
-/// <param name="Status">`live` or `ready`.</param>
+/// <summary>The response of a successful health probe.</summary>
+/// <param name="Status">`live`, `ready`, or `disk-full` if the instance serves requests but rejects new data.</param>
 public sealed record ProbeReply([property: Required] string Status);

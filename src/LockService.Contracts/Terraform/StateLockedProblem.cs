@@ -1,30 +1,32 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Terraform;
 
-/// <summary>The codes of the problems that only states of Terraform have.</summary>
+/// <summary>Error codes specific to the Terraform state backend.</summary>
 public static class TerraformErrorCodes
 {
-    /// <summary>423. Somebody else has the lock of the state; nothing was done. Told as <see cref="StateLockedProblem"/>.</summary>
+    /// <summary>
+    /// 423. Another client holds the state's lock. The request was not applied. The body is a <see cref="StateLockedProblem"/>.
+    /// </summary>
     public const string StateLocked = "state-locked";
 }
 
-/// <summary>Somebody else has the lock of the state. The members are those that Terraform reads, under its names.</summary>
+/// <summary>Another client holds the state's lock. The fields have the names that Terraform expects.</summary>
 public sealed record StateLockedProblem : Problem
 {
-    /// <summary>With state-locked: the ID of the lock, which Terraform shows; the owner of a lock that Terraform did not take.</summary>
+    /// <summary>The lock ID, which Terraform displays. If the lock was not acquired by Terraform, this is the holder's owner.</summary>
     [JsonPropertyName("ID")]
     public string? Id { get; init; }
 
-    /// <summary>With state-locked: who has the lock.</summary>
+    /// <summary>The lock's holder.</summary>
     [JsonPropertyName("Who")]
     public string? Who { get; init; }
 
-    /// <summary>With state-locked: what they do.</summary>
+    /// <summary>The Terraform operation that the holder is running.</summary>
     [JsonPropertyName("Operation")]
     public string? Operation { get; init; }
 
-    /// <summary>With state-locked: since when.</summary>
+    /// <summary>When the lock was acquired.</summary>
     [JsonPropertyName("Created")]
     public DateTimeOffset? Created { get; init; }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Terraform;
 
-/// <summary>The messages about states of Terraform.</summary>
+/// <summary>JSON serialization metadata for the Terraform state backend.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(StateLockedProblem))]
 internal sealed partial class TerraformJson : JsonSerializerContext;

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
+using LockService.Contracts.Configuration;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Transactions;
 
-/// <summary>The messages about transactions.</summary>
+/// <summary>JSON serialization metadata for the transaction types.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(TransactionRequest))]
 [JsonSerializable(typeof(TransactionReply))]

@@ -1,135 +1,69 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Fences;
+using LockService.Contracts.Queues;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Transactions;
 
-/// <summary>One operation: exactly one of the members. Each takes what its own endpoint takes, and the name that the path has there.</summary>
-public sealed record TransactionOperationRequest
+/// <summary>
+/// One operation in a transaction. Set exactly one field. Each operation takes the body of the corresponding endpoint, plus the resource's
+/// name.
+/// </summary>
+public sealed record TransactionOperationRequest : IValidatableObject
 {
-    /// <summary>Adds to a counter.</summary>
+    /// <summary>Increments a counter.</summary>
     public IncrementOperation? Increment { get; set; }
 
-    /// <summary>Sets a counter.</summary>
+    /// <summary>Sets a counter's value.</summary>
     public SetCounterOperation? SetCounter { get; set; }
 
-    /// <summary>Puts messages into a queue.</summary>
+    /// <summary>Enqueues one or more messages.</summary>
     public EnqueueOperation? Enqueue { get; set; }
 
-    /// <summary>Acknowledges messages; refused unless all of the leases are still held.</summary>
+    /// <summary>Acknowledges messages. The transaction fails if any of the leases has ended.</summary>
     public AckOperation? Ack { get; set; }
 
     /// <summary>Sets a configuration key to a JSON value.</summary>
     public PutConfigOperation? PutConfig { get; set; }
 
-    /// <summary>Removes a configuration key.</summary>
+    /// <summary>Deletes a configuration key.</summary>
     public DeleteConfigOperation? DeleteConfig { get; set; }
 
-    /// <summary>Ends a lease; refused unless it is still held.</summary>
+    /// <summary>Releases a lease. The transaction fails if the lease has ended.</summary>
     public ReleaseRequest? Release { get; set; }
 
-    /// <summary>Passes a fence.</summary>
+    /// <summary>Checks a fencing token against a fence. The transaction fails if the token is stale.</summary>
     public PassOperation? Pass { get; set; }
 
-    /// <summary>Reads a state as it is at this place; what does not exist is null.</summary>
+    /// <summary>
+    /// Reads a resource, including the effects of the preceding operations. The result is null if the resource does not exist.
+    /// </summary>
     public ReadOperation? Read { get; set; }
 
-    /// <summary>About what it adds to the transaction.</summary>
+    /// <summary>The approximate number of payload bytes that this operation adds to the transaction.</summary>
     [JsonIgnore]
     internal int Bytes => (Enqueue?.ToRequest().All.Sum(message => message?.Body.Utf8.Length) ?? 0) + (PutConfig?.Value.Utf8.Length ?? 0);
 
-    internal void Check(RequestErrors errors, string at, bool mayReadLocks)
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        // Each with the member that has its name, and what a caller must be allowed to do with that.
-        (object? Operation, string Member, string? Name, string? Kind, string? Verb)[] given =
-        [
-            .. new (object? Operation, string Member, string? Name, string? Kind, string? Verb)[]
-            {
-                (Increment, "increment.counter", Increment?.Counter, "counters", "use"),
-                (SetCounter, "setCounter.counter", SetCounter?.Counter, "counters", "use"),
-                (Enqueue, "enqueue.queue", Enqueue?.Queue, "queues", "use"),
-                (Ack, "ack.queue", Ack?.Queue, "queues", "use"),
-                (PutConfig, "putConfig.key", PutConfig?.Key, "config", "use"),
-                (DeleteConfig, "deleteConfig.key", DeleteConfig?.Key, "config", "admin"),
-                (Release, "release", null, null, null),
-                (Pass, "pass.resource", Pass?.Resource, "fences", "use"),
-                (
-                    Read,
-                    "read",
-                    Read?.Counter ?? Read?.Config ?? Read?.Lock,
-                    Read?.Counter is not null ? "counters"
-                    : Read?.Config is not null ? "config"
-                    : "locks",
-                    "read"
-                ),
-            }.Where(one => one.Operation is not null),
-        ];
-        if (given is not [var only])
+        object?[] operations = [Increment, SetCounter, Enqueue, Ack, PutConfig, DeleteConfig, Release, Pass, Read];
+        int count = operations.Count(operation => operation is not null);
+        if (count != 1)
         {
-            errors.Add(at, "must have exactly one operation.");
-            return;
-        }
-
-        if (only.Kind is not null && !errors.RequireName($"{at}.{only.Member}", only.Name, only.Kind, only.Verb))
-        {
-            return;
-        }
-
-        var own = new RequestErrors();
-        CheckOperation(own, mayReadLocks);
-        errors.TakeIn(own, $"{at}.{only.Member.Split('.')[0]}.");
-    }
-
-    private void CheckOperation(RequestErrors errors, bool mayReadLocks)
-    {
-        Increment?.ToRequest().Check(errors);
-        Ack?.ToRequest().Check(errors);
-        Release?.Check(errors);
-        Enqueue?.ToRequest().Check(errors);
-        if (Pass is not null)
-        {
-            new PassRequest { FencingToken = Pass.FencingToken }.Check(errors);
-        }
-
-        if (SetCounter is { Value: null } || PutConfig is { Value.IsMissing: true })
-        {
-            errors.Add("value", "is required.");
-        }
-
-        if (PutConfig is { } put)
-        {
-            if (put.Value.Utf8.Length > PutConfigOperation.MaxBytes)
-            {
-                errors.AddTooLarge("value", $"must have at most {PutConfigOperation.MaxBytes} bytes, but has {put.Value.Utf8.Length}.");
-            }
-
-            if (put.Comment is not null)
-            {
-                errors.RequireText("comment", put.Comment, PutConfigOperation.MaxCommentLength);
-            }
-
-            if (put.LeaseId is not null)
-            {
-                errors.RequireLeaseId("leaseId", put.LeaseId);
-            }
-        }
-
-        if (Read is not null && new[] { Read.Counter, Read.Config, Read.Lock }.Count(name => name is not null) != 1)
-        {
-            errors.Add("counter", "must be given, or else config or lock: one of them.");
-        }
-        else if (Read?.Lock is not null && !mayReadLocks)
-        {
-            errors.Add("lock", "can be read only in a transaction of nothing but reads.");
+            yield return new ValidationResult($"must have exactly one operation, but has {count}.");
         }
     }
 }
 
-/// <summary>As the request to add to a counter.</summary>
-public sealed record IncrementOperation
+/// <summary>Increments a counter.</summary>
+public sealed record IncrementOperation : IValidatableObject
 {
-    /// <summary>The counter.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The counter's name.</summary>
+    [Required, ResourceName("counters", "use")]
     public string Counter { get; set; } = "";
 
     /// <inheritdoc cref="IncrementRequest.By"/>
@@ -146,21 +80,16 @@ public sealed record IncrementOperation
     [DefaultValue(0L)]
     public long Initial { get; set; }
 
-    internal IncrementRequest ToRequest() =>
-        new()
-        {
-            By = By,
-            Min = Min,
-            Max = Max,
-            Initial = Initial,
-        };
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) =>
+        new IncrementRequest { Min = Min, Max = Max }.Validate(validationContext);
 }
 
-/// <summary>As the request to set a counter.</summary>
+/// <summary>Sets a counter's value.</summary>
 public sealed record SetCounterOperation
 {
-    /// <summary>The counter.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The counter's name.</summary>
+    [Required, ResourceName("counters", "use")]
     public string Counter { get; set; } = "";
 
     /// <summary>The new value.</summary>
@@ -168,14 +97,15 @@ public sealed record SetCounterOperation
     public long? Value { get; set; }
 }
 
-/// <summary>As the request to put messages into a queue.</summary>
-public sealed record EnqueueOperation
+/// <summary>Enqueues one or more messages.</summary>
+public sealed record EnqueueOperation : IValidatableObject
 {
-    /// <summary>The queue.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The queue's name.</summary>
+    [Required, ResourceName("queues", "use")]
     public string Queue { get; set; } = "";
 
     /// <inheritdoc cref="EnqueueRequest.Body"/>
+    [MaxJsonBytes(NewMessage.MaxBodyBytes, IsPayload = true)]
     public JsonText Body { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.Priority"/>
@@ -191,18 +121,18 @@ public sealed record EnqueueOperation
     public long? TtlMs { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.DeduplicationKey"/>
-    [MinLength(1), MaxLength(NewMessage.MaxKeyLength)]
+    [Text(NewMessage.MaxKeyLength)]
     public string? DeduplicationKey { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.GroupId"/>
-    [MinLength(1), MaxLength(NewMessage.MaxKeyLength), RegularExpression(LeaseIds.Pattern)]
+    [Text(NewMessage.MaxKeyLength)]
     public string? GroupId { get; set; }
 
     /// <inheritdoc cref="EnqueueRequest.Messages"/>
-    [MinLength(1), MaxLength(EnqueueRequest.MaxMessages)]
+    [Length(1, EnqueueRequest.MaxMessages)]
     public IReadOnlyList<NewMessage>? Messages { get; set; }
 
-    /// <summary>The request alone.</summary>
+    /// <summary>Returns the equivalent request for the enqueue endpoint.</summary>
     public EnqueueRequest ToRequest() =>
         new()
         {
@@ -214,80 +144,95 @@ public sealed record EnqueueOperation
             GroupId = GroupId,
             Messages = Messages,
         };
+
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext) => ToRequest().Validate(validationContext);
 }
 
-/// <summary>As the request to acknowledge messages.</summary>
+/// <summary>Acknowledges messages. The transaction fails if any of the leases has ended.</summary>
 public sealed record AckOperation
 {
-    /// <summary>The queue.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The queue's name.</summary>
+    [Required, ResourceName("queues", "use")]
     public string Queue { get; set; } = "";
 
     /// <inheritdoc cref="AckRequest.LeaseIds"/>
-    [Required, MinLength(1), MaxLength(AckRequest.MaxLeases)]
+    [Required, Length(1, AckRequest.MaxLeases), LeaseId]
     public IReadOnlyList<string> LeaseIds { get; set; } = [];
-
-    internal AckRequest ToRequest() => new() { LeaseIds = LeaseIds };
 }
 
-/// <summary>A configuration key and its new value.</summary>
+/// <summary>Sets a configuration key to a JSON value.</summary>
 public sealed record PutConfigOperation
 {
-    /// <summary>The most bytes of a value, 512 KiB.</summary>
+    /// <summary>The maximum size of a value, 512 KiB.</summary>
     public const int MaxBytes = 512 * 1024;
 
-    /// <summary>The most characters of a comment.</summary>
+    /// <summary>The maximum length of a comment, in characters.</summary>
     public const int MaxCommentLength = 200;
 
-    /// <summary>The key.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The key's name.</summary>
+    [Required, ResourceName("config", "use")]
     public string Key { get; set; } = "";
 
-    /// <summary>Any JSON value, null included; at most 512 KiB.</summary>
-    [Required]
+    /// <summary>Any JSON value of at most 512 KiB, including null.</summary>
+    [Required, MaxJsonBytes(MaxBytes, IsPayload = true)]
     public JsonText Value { get; set; }
 
-    /// <summary>Why, for those who read the key's history; at most 200 characters.</summary>
-    [MinLength(1), MaxLength(MaxCommentLength)]
+    /// <summary>A comment for the key's version history, of at most 200 characters.</summary>
+    [Text(MaxCommentLength)]
     public string? Comment { get; set; }
 
-    /// <summary>The lease with which the key goes, in the moment in which it ends. Left out: none, also if the key went with one before.</summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>
+    /// Binds the key to this lease, so that the key is deleted when the lease ends. If omitted, an existing binding is removed.
+    /// </summary>
+    [LeaseId]
     public string? LeaseId { get; set; }
+
+    /// <summary>Describes the operation for logs, without the secret lease id.</summary>
+    public override string ToString() => $"{nameof(PutConfigOperation)} {{ Key = {Key}, Comment = {Comment} }}";
 }
 
-/// <summary>A configuration key that is to go.</summary>
+/// <summary>Deletes a configuration key.</summary>
 public sealed record DeleteConfigOperation
 {
-    /// <summary>The key.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The key's name.</summary>
+    [Required, ResourceName("config", "admin")]
     public string Key { get; set; } = "";
 }
 
-/// <summary>As the request to pass a fence.</summary>
+/// <summary>Checks a fencing token against a fence. The transaction fails if the token is stale.</summary>
 public sealed record PassOperation
 {
-    /// <summary>The resource.</summary>
-    [Required, StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The name of the resource that the fence protects.</summary>
+    [Required, ResourceName("fences", "use")]
     public string Resource { get; set; } = "";
 
     /// <inheritdoc cref="PassRequest.FencingToken"/>
-    [Required]
+    [Required, Range(0, long.MaxValue)]
     public long? FencingToken { get; set; }
 }
 
-/// <summary>What to read: one of the members.</summary>
-public sealed record ReadOperation
+/// <summary>The resource to read. Set exactly one field.</summary>
+public sealed record ReadOperation : IValidatableObject
 {
-    /// <summary>A counter.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The name of a counter.</summary>
+    [ResourceName("counters", "read")]
     public string? Counter { get; set; }
 
-    /// <summary>A configuration key.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The name of a configuration key.</summary>
+    [ResourceName("config", "read")]
     public string? Config { get; set; }
 
-    /// <summary>A lock; only in a transaction of nothing but reads, which shows one moment.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>The name of a lock. Allowed only in a transaction that has no conditions and no writes.</summary>
+    [ResourceName("locks", "read")]
     public string? Lock { get; set; }
+
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        if (new[] { Counter, Config, Lock }.Count(name => name is not null) != 1)
+        {
+            yield return new ValidationResult("must have exactly one of counter, config and lock.");
+        }
+    }
 }

@@ -1,8 +1,11 @@
 using System.ComponentModel.DataAnnotations;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Transactions;
 
-/// <summary>What a transaction did.</summary>
-/// <param name="Succeeded">Whether all conditions held: `then` was done, and not `else`.</param>
-/// <param name="Results">For each operation what its own endpoint answers; null where that answers without a body, and for what does not exist.</param>
+/// <summary>The result of a transaction.</summary>
+/// <param name="Succeeded">True if all conditions were met and `then` was applied; false if `else` was applied.</param>
+/// <param name="Results">
+/// One result per applied operation, in the format of the corresponding endpoint's response. A result is null if that endpoint returns no
+/// body, or if a read found nothing.
+/// </param>
 public sealed record TransactionReply([property: Required] bool Succeeded, [property: Required] IReadOnlyList<JsonText> Results);

@@ -1,155 +1,151 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using LockService.Contracts.Validation;
 
-namespace LockService.Contracts;
+namespace LockService.Contracts.Transactions;
 
-/// <summary>What to do at once, and on what conditions.</summary>
-public sealed record TransactionRequest : ICheckedRequest
+/// <summary>A list of conditions, and the operations to apply atomically depending on whether they are met.</summary>
+public sealed record TransactionRequest : IValidatableObject
 {
-    /// <summary>The most operations of one transaction, and the most conditions.</summary>
+    /// <summary>The maximum number of conditions, and of operations in each branch.</summary>
     public const int MaxOperations = 100;
 
-    /// <summary>The most bytes of all that it enqueues and puts, 900 KiB: they travel to ZooKeeper in one transaction, which may have 1 MiB.</summary>
+    /// <summary>
+    /// The maximum total size of the message bodies and values in one branch, 900 KiB. They are written in one ZooKeeper transaction, which
+    /// is limited to 1 MiB.
+    /// </summary>
     public const int MaxBytes = 900 * 1024;
 
-    /// <summary>`then` is done if all of these hold; without any, it is done in any case.</summary>
+    /// <summary>The conditions. `then` is applied if all are met or the list is empty.</summary>
     [MaxLength(MaxOperations)]
     public IReadOnlyList<TransactionConditionRequest> If { get; set; } = [];
 
-    /// <summary>What to do then, in this order, each operation on what those before it left.</summary>
+    /// <summary>
+    /// The operations to apply if all conditions are met. They run in order, and each sees the effects of the preceding ones.
+    /// </summary>
     [Required, MaxLength(MaxOperations)]
     public IReadOnlyList<TransactionOperationRequest> Then { get; set; } = [];
 
-    /// <summary>What to do if one of the conditions does not hold; nothing if left out.</summary>
+    /// <summary>The operations to apply if any condition is not met.</summary>
     [MaxLength(MaxOperations)]
     public IReadOnlyList<TransactionOperationRequest> Else { get; set; } = [];
 
     /// <inheritdoc/>
-    public void Check(RequestErrors errors)
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (If.Count > MaxOperations || Then.Count > MaxOperations || Else.Count > MaxOperations)
-        {
-            errors.Add(
-                If.Count > MaxOperations ? "if"
-                    : Then.Count > MaxOperations ? "then"
-                    : "else",
-                $"must have at most {MaxOperations} items."
-            );
-            return;
-        }
-
         if (Then.Count == 0 && Else.Count == 0)
         {
-            errors.Add("then", "must have at least one operation.");
+            return [ValidationErrors.For(nameof(Then), "must have at least one operation.")];
         }
 
-        for (int i = 0; i < If.Count; i++)
-        {
-            (If[i] ?? new TransactionConditionRequest()).Check(errors, $"if[{i}]");
-        }
-
-        bool mayReadLocks = If.Count == 0 && Then.Concat(Else).All(operation => operation?.Read is not null);
-        CheckOperations(errors, "then", Then, mayReadLocks);
-        CheckOperations(errors, "else", Else, mayReadLocks);
+        bool isReadOnly = If.Count == 0 && Then.Concat(Else).All(operation => operation?.Read is not null);
+        return ValidateBranch("then", Then, isReadOnly).Concat(ValidateBranch("else", Else, isReadOnly));
     }
 
-    private static void CheckOperations(
-        RequestErrors errors,
-        string member,
+    private static IEnumerable<ValidationResult> ValidateBranch(
+        string field,
         IReadOnlyList<TransactionOperationRequest> operations,
-        bool mayReadLocks
+        bool isReadOnly
     )
     {
-        long bytes = 0;
         for (int i = 0; i < operations.Count; i++)
         {
-            TransactionOperationRequest operation = operations[i] ?? new TransactionOperationRequest();
-            bool isFirst = errors.None;
-            operation.Check(errors, $"{member}[{i}]", mayReadLocks);
-            if (isFirst && !errors.None)
+            if (!isReadOnly && operations[i]?.Read?.Lock is not null)
             {
-                errors.Index = i;
+                yield return ValidationErrors.For(
+                    $"{field}[{i}].read.lock",
+                    "can only be read in a transaction without conditions and writes."
+                );
             }
-
-            bytes += operation.Bytes;
         }
 
+        long bytes = operations.Sum(operation => (long?)operation?.Bytes ?? 0);
         if (bytes > MaxBytes)
         {
-            errors.AddTooLarge(member, $"must have at most {MaxBytes} bytes of bodies and values together, but has {bytes}.");
+            yield return new TooLargeResult($"must have at most {MaxBytes} bytes of bodies and values in total, but has {bytes}.", [field]);
         }
     }
 }
 
-/// <summary>One condition: one of `lease`, `counter`, `config` and `election`, with what goes with it.</summary>
-public sealed record TransactionConditionRequest
+/// <summary>
+/// One condition of a transaction. Set exactly one of `lease`, `counter`, `config` and `election`, together with its related fields.
+/// </summary>
+public sealed record TransactionConditionRequest : IValidatableObject
 {
-    /// <summary>A lease that is still held; not one on a message.</summary>
-    [StringLength(LeaseIds.MaxLength, MinimumLength = 1), RegularExpression(LeaseIds.Pattern)]
+    /// <summary>A lease id. The condition is met if the lease is still held. Leases on queue messages are not supported.</summary>
+    [LeaseId]
     public string? Lease { get; set; }
 
-    /// <summary>A counter that exists and is in the range of `atLeast` and `atMost`, or is what `equals` says.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>
+    /// A counter's name. The condition is met if the counter exists and its value satisfies `atLeast` and `atMost`, or `equals`.
+    /// </summary>
+    [ResourceName("counters", "read")]
     public string? Counter { get; set; }
 
-    /// <summary>With `counter`: its smallest value.</summary>
+    /// <summary>With `counter`: the minimum value, inclusive.</summary>
     public long? AtLeast { get; set; }
 
-    /// <summary>With `counter`: its largest value.</summary>
+    /// <summary>With `counter`: the maximum value, inclusive.</summary>
     public long? AtMost { get; set; }
 
-    /// <summary>With `counter`: its value.</summary>
+    /// <summary>With `counter`: the exact value.</summary>
     [JsonPropertyName("equals")]
     public long? EqualTo { get; set; }
 
-    /// <summary>A configuration key that has the entity tag `etag`.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>A configuration key's name. The condition is met if the key's `ETag` equals `etag`.</summary>
+    [ResourceName("config", "read")]
     public string? Config { get; set; }
 
-    /// <summary>With `config`: the key's entity tag, as `ETag` gives it; null if the key must not exist.</summary>
+    /// <summary>With `config`: the expected `ETag`, or null to require that the key does not exist.</summary>
     public JsonText Etag { get; set; }
 
-    /// <summary>An election in which the leader of the term `term` leads.</summary>
-    [StringLength(ResourceNames.MaxLength, MinimumLength = 1), RegularExpression(ResourceNames.Pattern)]
+    /// <summary>An election's name. The condition is met if the current leader's term equals `term`.</summary>
+    [ResourceName("elections", "read")]
     public string? Election { get; set; }
 
-    /// <summary>With `election`: the term.</summary>
+    /// <summary>With `election`: the expected term.</summary>
     public long? Term { get; set; }
 
-    internal void Check(RequestErrors errors, string at)
+    /// <inheritdoc/>
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         if (new[] { Lease, Counter, Config, Election }.Count(name => name is not null) != 1)
         {
-            errors.Add(at, "must have one of lease, counter, config and election.");
+            yield return new ValidationResult("must have exactly one of lease, counter, config and election.");
+            yield break;
         }
-        else if (Lease is not null)
-        {
-            errors.RequireLeaseId($"{at}.lease", Lease);
-        }
-        else
-        {
-            (string member, string kind) =
-                Counter is not null ? ("counter", "counters")
-                : Config is not null ? ("config", "config")
-                : ("election", "elections");
-            errors.RequireName($"{at}.{member}", Counter ?? Config ?? Election, kind, "read");
-            CheckValues(errors, at);
-        }
-    }
 
-    private void CheckValues(RequestErrors errors, string at)
-    {
-        if (Counter is not null && ((AtLeast ?? AtMost ?? EqualTo) is null || (EqualTo is not null && (AtLeast ?? AtMost) is not null)))
+        bool hasRange = AtLeast is not null || AtMost is not null;
+        bool hasValue = EqualTo is not null;
+        if (Counter is null && (hasRange || hasValue))
         {
-            errors.Add(at, "must have atLeast, atMost or both, or else equals.");
+            yield return new ValidationResult("can only have atLeast, atMost or equals together with counter.");
+        }
+        else if (Counter is not null && hasRange == hasValue)
+        {
+            yield return new ValidationResult("must have atLeast, atMost or both, or else equals.");
+        }
+        else if (AtLeast > AtMost)
+        {
+            yield return ValidationErrors.For(nameof(AtLeast), $"must not be greater than atMost ({AtMost}), but is {AtLeast}.");
+        }
+
+        if (Config is null && !Etag.IsMissing && !Etag.IsNull)
+        {
+            yield return ValidationErrors.For(nameof(Etag), "can only be given together with config.");
         }
         else if (Config is not null && (Etag.IsMissing || !(Etag.IsNull || Etag.Utf8.Span[0] == '"')))
         {
-            errors.Add($"{at}.etag", "is required: a string, or null if the key must not exist.");
+            yield return ValidationErrors.For(nameof(Etag), "is required: a string, or null if the key must not exist.");
+        }
+
+        if (Election is null && Term is not null)
+        {
+            yield return ValidationErrors.For(nameof(Term), "can only be given together with election.");
         }
         else if (Election is not null && Term is null)
         {
-            errors.Add($"{at}.term", "is required.");
+            yield return ValidationErrors.For(nameof(Term), "is required.");
         }
     }
 }

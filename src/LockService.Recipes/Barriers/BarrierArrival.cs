@@ -1,47 +1,61 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Barriers;
 
 /// <summary>
-/// One request at a barrier, from its arrival until it is let through or has left. Its generation is known from the arrival on, and what became of that can
-/// always be found out. So no caller is told that others are missing while they go through with it.
+/// Drives one arrive request until its generation ends or it leaves the barrier. Invariant: a request is never reported as incomplete if
+/// the other participants pass the barrier with it. One asynchronous flow owns each object.
 /// </summary>
 /// <remarks>
-/// 1. Write the caller down. If it is the last one that was missing, the same write ends the generation: all are let through.
-/// 2. Otherwise wait for the end of the generation, and look whether the caller was in it.
-/// 3. The session has ended, and with it the caller's place: others may have taken it for gone. Begin at 1 again, unless the generation has ended.
-/// 4. The time is over: cross the caller out. If it is not there any more, the generation may have ended with it after all.
+/// The steps of a request:
+/// <list type="number">
+/// <item>Add the request to the barrier's document. If it completes the generation, the same write opens the barrier.</item>
+/// <item>Otherwise wait for the generation's end record, and check that the record lists this request.</item>
+/// <item>If the session expires, other instances may have dropped the request. Unless the generation has ended with it, go back to step
+/// 1.</item>
+/// <item>On timeout, remove the request. If it is no longer listed, check whether the generation ended with it at the last moment.</item>
+/// </list>
 /// </remarks>
-/// <param name="services">What barriers share.</param>
-/// <param name="barrier">The barrier.</param>
-/// <param name="options">What is asked for.</param>
-/// <param name="record">Proves that a request under a key was not let through before; null if it has none.</param>
-internal sealed class BarrierArrival(BarrierServices services, string barrier, ArriveOptions options, OutcomeRecord? record)
+internal sealed class BarrierArrival(
+    BarrierStore barriers,
+    GenerationOutcomes outcomes,
+    CommitPipelines pipelines,
+    InstanceLiveness liveness,
+    InstanceLifetime lifetime,
+    BackgroundCleanups cleanups,
+    TimeProvider clock,
+    string barrier,
+    ArriveOptions options,
+    IdempotencyRecord? record
+)
 {
-    /// <summary>Requests that wait at one barrier at most: twice as many as participants, so that each may ask again. It bounds the document.</summary>
-    private const int MaxCallers = 2 * Barriers.MaxParties;
+    /// <summary>The limit on waiting requests per barrier, which bounds the document's size. It allows one retry per participant.</summary>
+    private const int MaxCallers = 2 * BarrierRecipe.MaxParties;
 
-    /// <summary>After an attempt that ZooKeeper did not answer, while there is time to wait.</summary>
+    /// <summary>The pause before retrying after ZooKeeper did not respond.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
 
-    private readonly string _id = Chance.Hex(16);
-    private readonly long _arrived = services.Clock.GetTimestamp();
+    private readonly string _id = RandomSource.Hex(16);
+    private readonly DeferredRecord? _deferred = record?.Defer();
+    private readonly long _arrived = clock.GetTimestamp();
 
-    /// <summary>Places of callers that were looked for, and are there or not.</summary>
-    private readonly HashSet<string> _there = [];
-    private readonly HashSet<string> _gone = [];
+    /// <summary>The instance znodes that this request has found to exist. Those found missing are in the set below.</summary>
+    private readonly HashSet<string> _livePlaces = [];
+    private readonly HashSet<string> _deadPlaces = [];
 
-    /// <summary>The generation in which the caller is, or was; null if it is in none.</summary>
+    /// <summary>The id of the generation that the request has joined; null before it has joined one.</summary>
     private string? _generation;
 
-    /// <summary>Never negative: timers refuse that, and take -1 ms for ever.</summary>
-    private TimeSpan Left =>
-        options.Wait - services.Clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    /// <summary>The remaining wait. Never negative, because timers reject negative values and treat -1 ms as infinite.</summary>
+    private TimeSpan Left => options.Wait - clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
-    internal async Task<ArriveResult> RunAsync(Deadline deadline, CancellationToken cancellation)
+    internal async Task<ArriveResult> RunAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         try
         {
@@ -49,42 +63,42 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
             {
                 try
                 {
-                    if (await AttendAsync(deadline, cancellation).ConfigureAwait(false) is { } result)
+                    if (await AttendAsync(deadline, cancellationToken) is { } result)
                     {
                         return result;
                     }
                 }
                 catch (CoordinationException e) when (_generation is not null && e is StoreUnavailableException or EffectUnknownException)
                 {
-                    // Who waits rides out an outage. To be written down twice is no harm.
-                    ThrowIfOver();
-                    await Task.Delay(s_pause, services.Clock, cancellation).ConfigureAwait(false);
+                    // A waiting request outlasts an outage. Arriving again is idempotent.
+                    ThrowIfTimedOut();
+                    await Task.Delay(s_pause, clock, cancellationToken);
                 }
 
-                deadline = services.Lanes.NewDeadline();
+                deadline = pipelines.NewDeadline();
             }
         }
         catch (TimeoutException)
         {
-            return await LeaveAsync().ConfigureAwait(false);
+            return await LeaveAsync();
         }
         catch (DrainingException)
         {
-            return await LeaveAsync().ConfigureAwait(false) is ArriveResult.Through through ? through : throw new DrainingException();
+            return await LeaveAsync() is ArriveResult.Through through ? through : throw new DrainingException();
         }
         catch (Exception e) when (e is OperationCanceledException or EffectUnknownException || _generation is not null)
         {
-            _ = LeaveInBackgroundAsync();
+            LeaveInBackground();
             throw;
         }
     }
 
     /// <summary>Steps 1 and 2.</summary>
-    /// <returns>Null to begin again.</returns>
-    private async Task<ArriveResult?> AttendAsync(Deadline deadline, CancellationToken cancellation)
+    /// <returns>Null if the request must arrive again.</returns>
+    private async Task<ArriveResult?> AttendAsync(Deadline deadline, CancellationToken cancellationToken)
     {
-        (ZooKeeperClient client, BarrierStep step, long zxid) = await ArriveAsync(deadline, cancellation).ConfigureAwait(false);
-        if (record is { Refusal: not ErrorCode.Ok })
+        (ZooKeeperClient client, BarrierStep step, long zxid) = await ArriveAsync(deadline, cancellationToken);
+        if (record is { Rejection: not ErrorCode.Ok })
         {
             return new ArriveResult.Recorded();
         }
@@ -92,9 +106,9 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         switch (step.State)
         {
             case ParticipantState.Through:
-                return Told(new GenerationEnd(step.Seen!, zxid));
+                return ResultOf(new GenerationEnd(step.Seen!, zxid));
             case ParticipantState.Missing:
-                return await MissingAsync(step.Seen!).ConfigureAwait(false);
+                return await MissingAsync(step.Seen!);
             case ParticipantState.OtherParties:
                 return new ArriveResult.OtherParties(step.Seen!.Parties);
             case ParticipantState.NameTaken:
@@ -112,43 +126,51 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
 
         bool isOver = step.State == ParticipantState.Over;
         GenerationEnd? ending = isOver
-            ? await services.Endings.FindAsync(barrier, _generation!, deadline).ConfigureAwait(false)
-            : await WaitAsync(client, cancellation).ConfigureAwait(false);
+            ? await outcomes.FindAsync(barrier, _generation!, deadline)
+            : await WaitAsync(client, cancellationToken);
         if (ending is not null && ending.BarrierDocument.Has(_id))
         {
-            return Told(ending);
+            return ResultOf(ending);
         }
 
-        // The others may have taken this instance for gone, and have gone through without the caller. A null means that only the session has ended.
+        // If the generation ended without this request, the request was dropped as dead and must join the next generation. If only the
+        // session expired, it stays in its generation.
         _generation = isOver || ending is not null ? null : _generation;
         return null;
     }
 
-    /// <summary>Writes the caller down, or makes sure that it still is.</summary>
-    private async Task<(ZooKeeperClient Client, BarrierStep Step, long Zxid)> ArriveAsync(Deadline deadline, CancellationToken cancellation)
+    /// <summary>Adds the request to the barrier's document, or confirms that it is still listed.</summary>
+    private async Task<(ZooKeeperClient Client, BarrierStep Step, long Zxid)> ArriveAsync(
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
     {
-        _there.Clear();
-        await services.Endings.PrepareAsync(barrier, deadline).ConfigureAwait(false);
-        (ZooKeeperClient client, string place) = await services.Presence.TakePlaceAsync(deadline).ConfigureAwait(false);
-        _there.Add(place);
+        _livePlaces.Clear();
+        await outcomes.PrepareAsync(barrier, deadline);
+        (ZooKeeperClient client, string place) = await liveness.RegisterAndRefreshAsync(deadline);
+        _livePlaces.Add(place);
         while (true)
         {
-            DocumentAnswer<BarrierStep> answer = await ChangeAsync(document => Arrive(document, place), deadline, record, cancellation)
-                .ConfigureAwait(false);
+            DocumentResult<BarrierStep> answer = await ChangeAsync(
+                document => Arrive(document, place),
+                deadline,
+                record,
+                cancellationToken
+            );
             if (answer.Outcome.State != ParticipantState.Doubtful)
             {
                 return (client, answer.Outcome, answer.Zxid);
             }
 
-            IReadOnlySet<string> places = await services.Presence.LookAsync(deadline).ConfigureAwait(false);
-            foreach (Participant caller in answer.Outcome.Seen!.Callers)
+            IReadOnlySet<string> places = await liveness.ListAliveAsync(deadline);
+            foreach (BarrierWaiter caller in answer.Outcome.Seen!.Callers)
             {
-                (places.Contains(caller.Place) ? _there : _gone).Add(caller.Place);
+                (places.Contains(caller.Place) ? _livePlaces : _deadPlaces).Add(caller.Place);
             }
         }
     }
 
-    private Applied<BarrierDocument?, BarrierStep> Arrive(DocumentNode<BarrierDocument?> document, string place)
+    private Decision<BarrierDocument?, BarrierStep> Arrive(DocumentNode<BarrierDocument?> document, string place)
     {
         BarrierDocument seen = document.Content ?? BarrierDocument.New();
         if (_generation is not null && seen.Id != _generation)
@@ -158,15 +180,15 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
 
         if (
             seen.Callers.Any(caller =>
-                !_there.Contains(caller.Place) && !_gone.Contains(caller.Place) && !services.Presence.IsThere(caller.Place)
+                !_livePlaces.Contains(caller.Place) && !_deadPlaces.Contains(caller.Place) && !liveness.WasRecentlyAlive(caller.Place)
             )
         )
         {
             return Unchanged(ParticipantState.Doubtful, seen);
         }
 
-        BarrierDocument present = seen.Without(caller => _gone.Contains(caller.Place));
-        Participant own = NewCaller(place);
+        BarrierDocument present = seen.Without(caller => _deadPlaces.Contains(caller.Place));
+        var own = new BarrierWaiter(_id, place) { Record = _deferred };
         if (!present.IsEmpty && present.Parties != options.Parties)
         {
             return Unchanged(ParticipantState.OtherParties, present);
@@ -178,8 +200,8 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         }
 
         if (
-            own.Record is not null
-            && present.Callers.Any(caller => caller.Record == own.Record && !caller.Fingerprint.AsSpan().SequenceEqual(own.Fingerprint))
+            _deferred is not null
+            && present.Callers.Any(caller => caller.Record?.Name == _deferred.Name && caller.Record.Fingerprint != _deferred.Fingerprint)
         )
         {
             return Unchanged(ParticipantState.KeyTaken, present);
@@ -191,47 +213,43 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         }
 
         BarrierDocument now = present.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
-        return now.Attendants.Count == options.Parties
+        return now.Participants.Count == options.Parties
                 ? new(true, now.Next(), new BarrierStep(ParticipantState.Through, now))
                 {
                     EndsWrite = true,
-                    Besides = unit => services.Endings.AddTo(unit, barrier, now, _id),
+                    ExtraOperations = unit => outcomes.AddTo(unit, barrier, now, _id),
                 }
             : options.Wait == TimeSpan.Zero ? Unchanged(IsRepeatedIn(present) ? ParticipantState.Repeated : ParticipantState.Missing, now)
             : new(true, now, new BarrierStep(ParticipantState.Waiting, now)) { IsProvisional = true };
 
-        Applied<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument shown) =>
+        Decision<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument shown) =>
             new(false, document.Content, new BarrierStep(state, shown));
     }
 
-    /// <summary>Whether the same request waits there for another caller. As long as it may go through, no caller may be told that it did not.</summary>
+    /// <summary>
+    /// Whether another attempt with the same idempotency key is waiting. That attempt may still pass, so this one must not report a
+    /// failure.
+    /// </summary>
     private bool IsRepeatedIn(BarrierDocument document) =>
-        options.Key is { } key && document.Callers.Any(caller => caller.Id != _id && caller.Record == RecordOf(key));
+        _deferred is not null && document.Callers.Any(caller => caller.Id != _id && caller.Record?.Name == _deferred.Name);
 
-    private static string RecordOf(KeyedRequest key) => $"{key.Shard}/{key.Digest}";
-
-    private Participant NewCaller(string place) =>
-        options.Key is not { } key
-            ? new Participant(_id, place)
-            : new Participant(_id, place) { Record = RecordOf(key), Fingerprint = key.Fingerprint.ToArray() };
-
-    /// <returns>What became of the generation; null if the session ended first.</returns>
-    private async Task<GenerationEnd?> WaitAsync(ZooKeeperClient client, CancellationToken cancellation)
+    /// <returns>The end record of the generation; null if the session ended first.</returns>
+    private async Task<GenerationEnd?> WaitAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        ThrowIfOver();
-        using var limit = new CancellationTokenSource(Left, services.Clock);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation, services.Draining);
+        ThrowIfTimedOut();
+        using var limit = new CancellationTokenSource(Left, clock);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken, lifetime.Draining);
         try
         {
-            return await services.Endings.WhenEndedAsync(client, barrier, _generation!, any.Token).ConfigureAwait(false);
+            return await outcomes.WhenEndedAsync(client, barrier, _generation!, any.Token);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw services.Draining.IsCancellationRequested ? new DrainingException() : new TimeoutException();
+            throw lifetime.Draining.IsCancellationRequested ? new DrainingException() : new TimeoutException();
         }
     }
 
-    private void ThrowIfOver()
+    private void ThrowIfTimedOut()
     {
         if (Left <= TimeSpan.Zero)
         {
@@ -239,65 +257,47 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         }
     }
 
-    /// <summary>Step 4. The last participant may come at the same moment: whichever is written first has happened, and the caller is told that.</summary>
+    /// <summary>
+    /// Step 4. Leaving races with the last arrival. The version check orders the two writes, and the result reflects the winner.
+    /// </summary>
     private async Task<ArriveResult> LeaveAsync()
     {
         try
         {
-            Deadline deadline = services.Lanes.NewDeadline();
+            Deadline deadline = pipelines.NewDeadline();
             BarrierStep step = (
                 await ChangeAsync(document => Leave(document, isForced: false), deadline, null, CancellationToken.None)
-                    .ConfigureAwait(false)
             ).Outcome;
             if (
                 step.State == ParticipantState.Over
                 && _generation is not null
-                && await services.Endings.FindAsync(barrier, _generation, deadline).ConfigureAwait(false) is { } ending
+                && await outcomes.FindAsync(barrier, _generation, deadline) is { } ending
                 && ending.BarrierDocument.Has(_id)
             )
             {
-                return Told(ending);
+                return ResultOf(ending);
             }
 
-            // Another caller with the same request may go through yet, or has: the next repetition is told.
+            // Another attempt with the same idempotency key may have passed or may still pass. The next retry will find out.
             return step.State == ParticipantState.Repeated || (step.State == ParticipantState.Over && options.Key is not null)
                 ? throw new IdempotencyInProgressException()
-                : await MissingAsync(step.Seen!).ConfigureAwait(false);
+                : await MissingAsync(step.Seen!);
         }
         catch (CoordinationException e) when (e is not IdempotencyInProgressException)
         {
-            _ = LeaveInBackgroundAsync();
-            throw new EffectUnknownException("Nobody can tell whether all had come before the time was over.", e);
+            LeaveInBackground();
+            throw new EffectUnknownException("The wait timed out, and it is unknown whether the last participant arrived first.", e);
         }
     }
 
     /// <summary>
-    /// Does not give up before the caller is crossed out: it would be counted as long as this instance lives. An arrival that is still under way is refused
-    /// afterwards, since the document is written in any case.
+    /// Removes the request in the background, because it would otherwise count as present for as long as this instance lives. The document
+    /// is written even if it does not list the request, so that an arrival still in flight fails its version check.
     /// </summary>
-    private async Task LeaveInBackgroundAsync()
-    {
-        while (true)
-        {
-            try
-            {
-                await ChangeAsync(document => Leave(document, isForced: true), services.Lanes.NewDeadline(), null, CancellationToken.None)
-                    .ConfigureAwait(false);
-                return;
-            }
-            catch (CoordinationException) when (services.Draining.IsCancellationRequested)
-            {
-                // The place goes with the session.
-                return;
-            }
-            catch (CoordinationException)
-            {
-                await Task.Delay(s_pause, services.Clock).ConfigureAwait(false);
-            }
-        }
-    }
+    private void LeaveInBackground() =>
+        cleanups.Run(() => barriers.Documents.CompensateAsync(barrier, document => Leave(document, isForced: true)));
 
-    private Applied<BarrierDocument?, BarrierStep> Leave(DocumentNode<BarrierDocument?> document, bool isForced)
+    private Decision<BarrierDocument?, BarrierStep> Leave(DocumentNode<BarrierDocument?> document, bool isForced)
     {
         BarrierDocument seen = document.Content ?? BarrierDocument.New();
         return seen.Has(_id)
@@ -309,19 +309,19 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
             : new(isForced, seen, new BarrierStep(ParticipantState.Over, seen));
     }
 
-    private Task<DocumentAnswer<BarrierStep>> ChangeAsync(
-        Func<DocumentNode<BarrierDocument?>, Applied<BarrierDocument?, BarrierStep>> apply,
+    private Task<DocumentResult<BarrierStep>> ChangeAsync(
+        Func<DocumentNode<BarrierDocument?>, Decision<BarrierDocument?, BarrierStep>> apply,
         Deadline deadline,
-        OutcomeRecord? proof,
-        CancellationToken cancellation
+        IdempotencyRecord? proof,
+        CancellationToken cancellationToken
     ) =>
-        services.Documents.ChangeAsync(
+        barriers.Documents.ChangeAsync(
             barrier,
             new DocumentChange<BarrierDocument?, BarrierStep>(apply, endsWrite: false, deadline, proof),
-            cancellation
+            cancellationToken
         );
 
-    private ArriveResult Told(GenerationEnd ending) =>
+    private ArriveResult ResultOf(GenerationEnd ending) =>
         ending.BarrierDocument.IsBroken
             ? new ArriveResult.Incomplete(ending.BarrierDocument.Names, options.Parties)
             : new ArriveResult.Through(BarrierGeneration.Of(barrier, ending));
@@ -330,13 +330,28 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
     {
         try
         {
-            seen = await services.WithoutGoneAsync(seen, services.Lanes.NewDeadline()).ConfigureAwait(false);
+            seen = await barriers.WithoutGoneAsync(seen, pipelines.NewDeadline());
         }
         catch (StoreUnavailableException)
         {
-            // Who was written down is told, whether or not their instance lives: the caller has left in any case.
+            // The request has already left, so report the list as it is, even though it may include participants of dead instances.
         }
 
         return new ArriveResult.Incomplete(seen.Names, options.Parties);
     }
+}
+
+/// <summary>Creates the <see cref="BarrierArrival"/> for each arrival.</summary>
+internal sealed class BarrierArrivalFactory(
+    BarrierStore barriers,
+    GenerationOutcomes outcomes,
+    CommitPipelines pipelines,
+    InstanceLiveness liveness,
+    InstanceLifetime lifetime,
+    BackgroundCleanups cleanups,
+    TimeProvider clock
+)
+{
+    internal BarrierArrival Create(string barrier, ArriveOptions options, IdempotencyRecord? record) =>
+        new(barriers, outcomes, pipelines, liveness, lifetime, cleanups, clock, barrier, options, record);
 }

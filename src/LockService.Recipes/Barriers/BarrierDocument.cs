@@ -1,113 +1,116 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Barriers;
 
-/// <summary>Who is at a barrier: one generation of participants, and what it waits for. Never changes; each change makes another one.</summary>
-/// <param name="Life">Random, new whenever the barrier was forgotten.</param>
-/// <param name="Turn">Counts the generations of this life from 0.</param>
-internal sealed record BarrierDocument(string Life, long Turn)
+/// <summary>The immutable content of a barrier's znode: the participants of the current generation.</summary>
+/// <param name="Incarnation">A random id of the barrier's incarnation. It changes when an idle barrier is deleted and re-created.</param>
+/// <param name="Generation">The number of the generation within this incarnation, starting at 0.</param>
+internal sealed record BarrierDocument(string Incarnation, long Generation)
 {
-    /// <summary>How many participants make a generation; nothing as long as none is there.</summary>
+    /// <summary>The number of participants that opens the barrier. Meaningless while the generation is empty.</summary>
     public int Parties { get; init; }
 
-    /// <summary>In the order of their arrival.</summary>
-    public IReadOnlyList<Attendant> Attendants { get; init; } = [];
+    /// <summary>The participants in arrival order.</summary>
+    public IReadOnlyList<ArrivedParticipant> Participants { get; init; } = [];
 
-    /// <summary>Whether the generation was sent away instead of being let through.</summary>
+    /// <summary>Whether the generation was broken instead of opened.</summary>
     public bool IsBroken { get; init; }
 
-    /// <summary>Names the generation; never used twice.</summary>
-    internal string Id => IdOf(Life, Turn);
+    /// <summary>The globally unique id of the generation.</summary>
+    internal string Id => IdOf(Incarnation, Generation);
 
-    internal bool IsEmpty => Attendants.Count == 0;
+    internal bool IsEmpty => Participants.Count == 0;
 
-    internal IEnumerable<Participant> Callers => Attendants.SelectMany(attendant => attendant.Callers);
+    internal IEnumerable<BarrierWaiter> Callers => Participants.SelectMany(arrived => arrived.Callers);
 
-    internal IReadOnlyList<string> Names => [.. Attendants.Select(attendant => attendant.Participant)];
+    internal IReadOnlyList<string> Names => [.. Participants.Select(arrived => arrived.Participant)];
 
-    internal static string IdOf(string life, long turn) => FormattableString.Invariant($"{life}-{turn}");
+    internal static string IdOf(string incarnation, long generation) => FormattableString.Invariant($"{incarnation}-{generation}");
 
-    internal static BarrierDocument New() => new(Chance.Hex(16), 0);
+    internal static BarrierDocument New() => new(RandomSource.Hex(16), 0);
 
-    /// <summary>The next generation, in which nobody is yet.</summary>
-    internal BarrierDocument Next() => new(Life, Turn + 1);
+    /// <summary>Returns the next, empty generation.</summary>
+    internal BarrierDocument Next() => new(Incarnation, Generation + 1);
 
-    /// <summary>With a caller, for whom the participant is there; its data are now those of this caller.</summary>
-    internal BarrierDocument With(int parties, string participant, string? principal, byte[] data, Participant caller)
+    /// <summary>Adds a waiting request for a participant. The request's data replaces the participant's earlier data.</summary>
+    internal BarrierDocument With(int parties, string participant, string? principal, byte[] data, BarrierWaiter caller)
     {
-        Attendant? known = Find(participant);
-        IEnumerable<Participant> others = (known?.Callers ?? []).Where(one => one.Id != caller.Id);
-        var attendant = new Attendant(participant, data, [.. others, caller]) { Principal = principal };
+        ArrivedParticipant? known = Find(participant);
+        IEnumerable<BarrierWaiter> others = (known?.Callers ?? []).Where(one => one.Id != caller.Id);
+        var arrived = new ArrivedParticipant(participant, data, [.. others, caller]) { Principal = principal };
         return this with
         {
             Parties = parties,
-            Attendants = known is null ? [.. Attendants, attendant] : [.. Attendants.Select(one => one == known ? attendant : one)],
+            Participants = known is null ? [.. Participants, arrived] : [.. Participants.Select(one => one == known ? arrived : one)],
         };
     }
 
-    /// <summary>Without some callers. A participant for whom nobody waits any more has left.</summary>
-    internal BarrierDocument Without(Func<Participant, bool> gone) =>
+    /// <summary>Removes the matching requests, and every participant that has no request left.</summary>
+    internal BarrierDocument Without(Func<BarrierWaiter, bool> gone) =>
         !Callers.Any(gone)
             ? this
             : this with
             {
-                Attendants =
+                Participants =
                 [
-                    .. Attendants
+                    .. Participants
                         .Select(one => one with { Callers = [.. one.Callers.Where(caller => !gone(caller))] })
                         .Where(one => one.Callers.Count > 0),
                 ],
             };
 
-    internal Attendant? Find(string participant) => Attendants.FirstOrDefault(one => one.Participant == participant);
+    internal ArrivedParticipant? Find(string participant) => Participants.FirstOrDefault(one => one.Participant == participant);
 
     internal bool Has(string callerId) => Callers.Any(caller => caller.Id == callerId);
 
-    internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, BarrierDocumentJson.Default.BarrierDocument);
+    internal byte[] ToBytes() => StoredJson.Serialize(this, BarrierDocumentJson.Default.BarrierDocument);
 
-    /// <returns>Null if the data is something else.</returns>
+    /// <returns>Null if the data is not a barrier document.</returns>
     internal static BarrierDocument? Parse(ReadOnlyMemory<byte> data) =>
         StoredJson.Parse(data, BarrierDocumentJson.Default.BarrierDocument);
 }
 
-/// <summary>A participant who is there.</summary>
-/// <param name="Participant">The name.</param>
-/// <param name="Data">What the others are to see, as JSON.</param>
-/// <param name="Callers">The requests that wait for it, one at least.</param>
-internal sealed record Attendant(string Participant, byte[] Data, IReadOnlyList<Participant> Callers)
+/// <summary>A participant that has arrived.</summary>
+/// <param name="Participant">The participant's name.</param>
+/// <param name="Data">The JSON data that is shared with the other participants.</param>
+/// <param name="Callers">The participant's waiting requests; never empty.</param>
+internal sealed record ArrivedParticipant(string Participant, byte[] Data, IReadOnlyList<BarrierWaiter> Callers)
 {
-    /// <summary>Who the latest of them has proved to be; null if nobody had to.</summary>
+    /// <summary>The principal of the participant's latest request; null if authentication is off.</summary>
     public string? Principal { get; init; }
 }
 
 /// <summary>A request that waits at a barrier.</summary>
-/// <param name="Id">Random.</param>
-/// <param name="Place">Where it waits: see <see cref="Presence"/>.</param>
-internal sealed record Participant(string Id, string Place)
+/// <param name="Id">A random id of the request.</param>
+/// <param name="Place">The ephemeral znode of the instance that serves the request; see <see cref="InstanceLiveness"/>.</param>
+internal sealed record BarrierWaiter(string Id, string Place)
 {
-    /// <summary>The record that the request leaves when it is let through, below the node of all records; null if it has no key.</summary>
-    public string? Record { get; init; }
-
-    /// <summary>What the record begins with.</summary>
-    public byte[]? Fingerprint { get; init; }
+    /// <summary>The idempotency record to create when the barrier opens; null if the request has no key.</summary>
+    public DeferredRecord? Record { get; init; }
 }
 
-/// <summary>Barriers as documents. One in which nobody is has no content worth keeping, but goes on counting until it is forgotten.</summary>
+/// <summary>The document format of barriers. An empty barrier keeps its generation counter until the sweep deletes it.</summary>
 internal static class BarrierKind
 {
     internal static DocumentKind<BarrierDocument?, BarrierStep> Instance { get; } =
         new("barriers", BarrierDocument.Parse, content => content!.ToBytes(), BarrierDocumentJson.Default.BarrierStep)
         {
+            UpdateClass = QuotaClass.Existing,
             IsVacant = content => content is null or { IsEmpty: true },
-            // One with a thousand participants has some hundred KiB.
+            // A barrier with 1,000 participants takes several hundred KiB.
             ReadAtOnce = 20,
         };
 }
 
-/// <summary>What a change of a barrier tells. Of a request under a key only the generation is recorded, behind which the caller was let through.</summary>
+/// <summary>
+/// The outcome of a change to a barrier. An idempotency record stores only the id of the generation in which the request passed.
+/// </summary>
 /// <param name="Generation">The generation's id.</param>
 [method: JsonConstructor]
 internal readonly record struct BarrierStep(string Generation)
@@ -117,46 +120,46 @@ internal readonly record struct BarrierStep(string Generation)
 
     internal ParticipantState State { get; }
 
-    /// <summary>The generation after the change; if somebody has left, before it.</summary>
+    /// <summary>The generation after an arrival, or before a departure.</summary>
     internal BarrierDocument? Seen { get; }
 
-    internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, BarrierDocumentJson.Default.BarrierStep);
+    internal byte[] ToBytes() => StoredJson.Serialize(this, BarrierDocumentJson.Default.BarrierStep);
 
     internal static BarrierStep Parse(ReadOnlyMemory<byte> json) =>
         JsonSerializer.Deserialize(json.Span, BarrierDocumentJson.Default.BarrierStep);
 }
 
-/// <summary>Where a caller is after a step.</summary>
+/// <summary>The state of a request after a change to the barrier.</summary>
 internal enum ParticipantState
 {
-    /// <summary>It is there, and others are missing.</summary>
+    /// <summary>The request is listed, and other participants are still missing.</summary>
     Waiting,
 
-    /// <summary>It was the last one, and all are let through.</summary>
+    /// <summary>The request completed the generation and opened the barrier.</summary>
     Through,
 
-    /// <summary>It is not there: others are missing, and it has no time to wait, or has left.</summary>
+    /// <summary>The request is not listed: participants are missing, and it has left or does not want to wait.</summary>
     Missing,
 
-    /// <summary>The generation that it was in is over, or it was taken for gone.</summary>
+    /// <summary>The request's generation has ended, or the request was dropped because its instance seemed dead.</summary>
     Over,
 
-    /// <summary>It is not known whether all who are there still are: that has to be found out first.</summary>
+    /// <summary>Some listed requests may belong to dead instances. Their liveness must be checked before the arrival is decided.</summary>
     Doubtful,
 
-    /// <summary>Those who are there wait for another number of participants.</summary>
+    /// <summary>The waiting participants expect a different number of parties.</summary>
     OtherParties,
 
-    /// <summary>Another principal is there under its name.</summary>
+    /// <summary>Another principal is waiting with the same participant name.</summary>
     NameTaken,
 
-    /// <summary>Its key is that of another request which waits there.</summary>
+    /// <summary>A different waiting request has the same idempotency key.</summary>
     KeyTaken,
 
-    /// <summary>It is not there, but the same request is, sent through another instance: that one has yet to be answered.</summary>
+    /// <summary>This attempt is not listed, but another attempt with the same idempotency key is still waiting.</summary>
     Repeated,
 
-    /// <summary>Too many requests wait there.</summary>
+    /// <summary>The barrier has reached its limit of waiting requests.</summary>
     Crowded,
 }
 

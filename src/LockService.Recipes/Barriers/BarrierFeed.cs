@@ -1,83 +1,82 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Feeds;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Barriers;
 
 /// <summary>
-/// What happens at a barrier. Its document tells who is there now, and how many generations have ended; what became of those is read, so that none is missed
-/// however fast they follow each other. Used by one thread at a time.
+/// Turns changes of a barrier's document into <see cref="BarrierEvent"/>s. The document shows only the current generation, so the feed
+/// reads the end records of earlier ones and misses none of them. Not thread-safe; the base class serializes calls.
 /// </summary>
-internal sealed class BarrierFeed(BarrierServices services, string barrier, string path) : Feed<BarrierEvent>(services, path)
+internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, string path) : Feed<BarrierEvent>(path)
 {
-    /// <summary>Generations read at once. A reader who missed more is told the state instead.</summary>
+    /// <summary>If more generations than this have ended since the last event, subscribers receive a snapshot instead.</summary>
     private const int MaxMissed = 100;
 
-    /// <summary>What listeners were told last; null for nobody and nothing.</summary>
-    private BarrierDocument? _told;
-    private GenerationEnd?[] _endings = [];
+    /// <summary>The state that the published events describe; null if there is none.</summary>
+    private BarrierDocument? _published;
+    private GenerationEnd?[] _ended = [];
 
     protected override BarrierEvent Resync => new(BarrierEventType.Resync, barrier);
 
     protected override bool IsWanted(string name) => name.Length == 0;
 
-    protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes) => _told = Present(nodes);
+    protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes) => _published = Present(nodes);
 
-    protected override async Task ReadBesidesAsync(
+    protected override async Task ReadRelatedAsync(
         ZooKeeperClient client,
         IReadOnlyDictionary<string, NodeData> nodes,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         if (Present(nodes) is { } present)
         {
-            // A barrier that was forgotten begins with turn 0 of another life.
-            long first = _told?.Life == present.Life ? _told.Turn : 0;
-            int missed = (int)Math.Clamp(present.Turn - first, 0, MaxMissed + 1);
-            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(present.Life, first + i));
-            _endings =
-                missed > MaxMissed ? [null] : await services.Endings.FindAsync(client, barrier, ids, cancellation).ConfigureAwait(false);
+            // A barrier that was deleted and re-created starts at generation 0 of a new incarnation.
+            long first = _published?.Incarnation == present.Incarnation ? _published.Generation : 0;
+            int missed = (int)Math.Clamp(present.Generation - first, 0, MaxMissed + 1);
+            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(present.Incarnation, first + i));
+            _ended = missed > MaxMissed ? [null] : await outcomes.FindAsync(client, barrier, ids, cancellationToken);
         }
     }
 
-    protected override void TakeIn(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
+    protected override void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
     {
-        foreach (GenerationEnd? ending in _endings)
+        foreach (GenerationEnd? ending in _ended)
         {
             if (ending is null)
             {
                 Log.Append(Resync);
-                _told = null;
+                _published = null;
                 continue;
             }
 
-            TellAttendants(ending.BarrierDocument);
+            PublishParticipantChanges(ending.BarrierDocument);
             Log.Append(
                 new BarrierEvent(ending.BarrierDocument.IsBroken ? BarrierEventType.Broken : BarrierEventType.Opened, barrier)
                 {
                     Generation = BarrierGeneration.Of(barrier, ending),
                 }
             );
-            _told = ending.BarrierDocument.Next();
+            _published = ending.BarrierDocument.Next();
         }
 
-        _endings = [];
+        _ended = [];
         if (Present(nodes) is { } present)
         {
-            TellAttendants(present);
-            _told = present;
+            PublishParticipantChanges(present);
+            _published = present;
         }
     }
 
-    protected override TimeSpan? TellWhatIsDue() => null;
+    protected override TimeSpan? EmitDueEvents() => null;
 
-    /// <summary>Tells who has come to a generation, and who has left it, since listeners were told of it.</summary>
-    private void TellAttendants(BarrierDocument now)
+    /// <summary>Publishes the arrivals and departures since the last published state.</summary>
+    private void PublishParticipantChanges(BarrierDocument now)
     {
-        IReadOnlyList<string> before = _told?.Id == now.Id ? _told.Names : [];
-        Tell(BarrierEventType.Left, before.Except(now.Names));
-        Tell(BarrierEventType.Arrived, now.Names.Except(before));
+        IReadOnlyList<string> before = _published?.Id == now.Id ? _published.Names : [];
+        Publish(BarrierEventType.Left, before.Except(now.Names));
+        Publish(BarrierEventType.Arrived, now.Names.Except(before));
 
-        void Tell(BarrierEventType what, IEnumerable<string> participants)
+        void Publish(BarrierEventType what, IEnumerable<string> participants)
         {
             foreach (string participant in participants)
             {

@@ -1,10 +1,10 @@
-namespace LockService.Recipes;
+namespace LockService.Recipes.Barriers;
 
-/// <summary>Participants who went on together.</summary>
+/// <summary>The participants that passed a barrier together.</summary>
 /// <param name="Name">The barrier.</param>
-/// <param name="Generation">Rises with every generation, not always by one, also if the barrier was forgotten.</param>
-/// <param name="Parties">How many they are.</param>
-/// <param name="Participants">In the order of their arrival.</param>
+/// <param name="Generation">The zxid that ended the generation. It always increases, even if the barrier is deleted and re-created.</param>
+/// <param name="Parties">The number of participants.</param>
+/// <param name="Participants">The participants in arrival order.</param>
 public sealed record BarrierGeneration(string Name, long Generation, int Parties, IReadOnlyList<BarrierParticipant> Participants)
 {
     internal static BarrierGeneration Of(string name, GenerationEnd ending) =>
@@ -12,19 +12,19 @@ public sealed record BarrierGeneration(string Name, long Generation, int Parties
 }
 
 /// <summary>A participant.</summary>
-/// <param name="Participant">The name.</param>
-/// <param name="Data">What the others are to see, as JSON.</param>
+/// <param name="Participant">The participant's name.</param>
+/// <param name="Data">The JSON data that is shared with the other participants.</param>
 public sealed record BarrierParticipant(string Participant, ReadOnlyMemory<byte> Data)
 {
     internal static IReadOnlyList<BarrierParticipant> Of(BarrierDocument document) =>
-        [.. document.Attendants.Select(attendant => new BarrierParticipant(attendant.Participant, attendant.Data))];
+        [.. document.Participants.Select(arrived => new BarrierParticipant(arrived.Participant, arrived.Data))];
 }
 
-/// <summary>Who is at a barrier.</summary>
+/// <summary>The current state of a barrier.</summary>
 /// <param name="Name">The barrier.</param>
-/// <param name="Generation">The last generation that ended; null if none did lately.</param>
-/// <param name="Parties">How many the present participants wait for; null if none is there.</param>
-/// <param name="Participants">In the order of their arrival.</param>
+/// <param name="Generation">The number of the last generation that ended; null if none ended recently.</param>
+/// <param name="Parties">The required number of participants; null if none is waiting.</param>
+/// <param name="Participants">The participants in arrival order.</param>
 public sealed record BarrierState(string Name, long? Generation, int? Parties, IReadOnlyList<BarrierParticipant> Participants)
 {
     internal static BarrierState Of(string name, BarrierDocument document, long? last) =>
@@ -39,31 +39,33 @@ public sealed record BarrierEvent(BarrierEventType Type, string Name) : Coordina
     /// <inheritdoc/>
     public override bool IsResync => Type == BarrierEventType.Resync;
 
-    /// <summary>Who has come or left.</summary>
+    /// <summary>The participant that arrived or left.</summary>
     public string? Participant { get; init; }
 
-    /// <summary>Who went on, or was sent away.</summary>
+    /// <summary>The generation that was opened or broken.</summary>
     public BarrierGeneration? Generation { get; init; }
 
     /// <summary>The whole state; only for <see cref="BarrierEventType.Resync"/>.</summary>
     public BarrierState? State { get; init; }
 }
 
-/// <summary>What can happen at a barrier.</summary>
+/// <summary>The types of <see cref="BarrierEvent"/>.</summary>
 public enum BarrierEventType
 {
-    /// <summary>What happened until now may have been missed: the state as it is now. The first event of every new stream.</summary>
+    /// <summary>
+    /// A snapshot of the current state, which replaces events that may have been missed. Every new stream starts with one.
+    /// </summary>
     Resync,
 
-    /// <summary>A participant has come.</summary>
+    /// <summary>A participant arrived.</summary>
     Arrived,
 
-    /// <summary>A participant has left, and has not gone through.</summary>
+    /// <summary>A participant left without passing.</summary>
     Left,
 
-    /// <summary>All were there, and have gone through.</summary>
+    /// <summary>The barrier opened.</summary>
     Opened,
 
-    /// <summary>All were sent away.</summary>
+    /// <summary>The barrier was broken.</summary>
     Broken,
 }

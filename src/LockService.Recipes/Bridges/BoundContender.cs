@@ -1,32 +1,37 @@
 using System.Text;
-using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Bridges;
 
-/// <summary>A lease's contender at a native lock. It is named by a child of the lease's node, and goes with the lease.</summary>
-/// <param name="Binding">The child.</param>
-/// <param name="Prefix">The child's data: the contender's path up to its number, which nobody knows before it is there.</param>
-/// <param name="Path">The contender; null if somebody has removed it past the service.</param>
+/// <summary>
+/// The contender znode that represents a lease at a native lock. A child of the lease's znode refers to it, so that both are deleted
+/// together.
+/// </summary>
+/// <param name="Binding">The path of that child znode.</param>
+/// <param name="Prefix">
+/// The child's data: the contender's path without its sequence number, which is unknown until the contender is created.
+/// </param>
+/// <param name="Path">The contender's path; null if it was deleted by bypassing the service.</param>
 internal sealed record BoundContender(string Binding, string Prefix, string? Path)
 {
-    /// <summary>No resource can have such a name, so that a configuration key that goes with a lease never has it.</summary>
+    /// <summary>No resource name starts with a dot, so these children cannot collide with the bindings of configuration keys.</summary>
     private const char Mark = '.';
 
-    /// <summary>The child of a lease's node, or of the lock delay behind it, that names its contender at the native lock with this path.</summary>
+    /// <summary>The path of the binding znode below a lease (or below its lock delay) for the native lock at the given path.</summary>
     internal static string BindingOf(string lease, string path) => $"{lease}/{Mark}{NameOf(path)}";
 
     internal static bool IsBinding(string path) => NameOf(path)[0] == Mark;
 
     internal static async Task<BoundContender[]> ReadAsync(
-        SharedReads reads,
+        BatchedReads reads,
         ZooKeeperClient client,
         IReadOnlyList<string> bindings,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        NodeData?[] nodes = await reads.GetDataAsync(client, bindings, latest: false, cancellation).ConfigureAwait(false);
+        NodeData?[] nodes = await reads.GetDataAsync(client, bindings, latest: false, cancellationToken);
         (string Binding, string Prefix)[] bound =
         [
             .. bindings
@@ -34,9 +39,12 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
                 .Where(one => one.Second is not null)
                 .Select(one => (one.First, Encoding.UTF8.GetString(one.Second!.Data.Span))),
         ];
-        DirectoryListing?[] locks = await reads
-            .ListAsync(client, [.. bound.Select(one => FolderOf(one.Prefix))], latest: false, cancellation)
-            .ConfigureAwait(false);
+        DirectoryListing?[] locks = await reads.ListAsync(
+            client,
+            [.. bound.Select(one => FolderOf(one.Prefix))],
+            latest: false,
+            cancellationToken
+        );
         return
         [
             .. bound.Zip(locks, (one, contenders) =>
@@ -51,7 +59,7 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
         ];
     }
 
-    /// <summary>Adds the end of the contender.</summary>
+    /// <summary>Adds the deletion of the contender to a write.</summary>
     internal void AddEndTo(AtomicWrite unit)
     {
         if (Path is not null)
@@ -60,7 +68,7 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
         }
     }
 
-    /// <summary>Has the contender go with the lock delay behind the lease instead: native clients wait for that, too.</summary>
+    /// <summary>Binds the contender to the lock delay that follows the lease, so that native clients wait for the delay too.</summary>
     internal void AddTo(AtomicWrite unit, string delay) =>
         unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
 

@@ -5,32 +5,32 @@ using System.Text;
 namespace LockService.Recipes.Bridges;
 
 /// <summary>
-/// A node in the directory of a native lock: who has the lowest number holds the lock, and readers wait for writers only. Each library finds the nodes of its own by
-/// what stands before the number. So ours are called as theirs.
+/// A sequential znode in the directory of a native lock. The lowest sequence number holds the lock, and readers wait only for writers. Each
+/// library recognizes contenders by the text before the number, so ours are named like theirs.
 /// </summary>
-/// <param name="Name">The whole name.</param>
+/// <param name="Name">The znode's name.</param>
 /// <param name="Mode">Shared for <c>__READ__</c> and kazoo's <c>__rlock__</c>; exclusive for all others.</param>
-/// <param name="Sequence">The place in the queue.</param>
+/// <param name="Sequence">The sequence number, which orders the queue.</param>
 internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
 {
     private const string SharedTag = "__READ__";
     private const string KazooSharedTag = "__rlock__";
     private const int SequenceLength = 10;
 
-    /// <summary>Characters of <see cref="Id"/>.</summary>
+    /// <summary>The length of <see cref="Id"/>.</summary>
     private const int IdLength = 40;
 
-    /// <summary>Whose it is; the beginning of any name for one of a native client.</summary>
+    /// <summary>Identifies the lease that owns the contender. For a native client's contender this is just the start of its name.</summary>
     internal string Id => Name[..Math.Min(IdLength, Name.Length)];
 
-    /// <summary>How the contender of a lease begins. It does not tell the lease's id, which is a secret.</summary>
-    /// <param name="lease">The name of the lease's node.</param>
+    /// <summary>The <see cref="Id"/> of a lease's contender. It is a hash, because the lease id is a secret.</summary>
+    /// <param name="lease">The name of the lease's znode.</param>
     internal static string IdOf(string lease) => $"_c_{new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(lease)).AsSpan(0, 16))}-";
 
-    /// <summary>The name of a lease's contender up to its number.</summary>
-    /// <param name="lease">The name of the lease's node.</param>
-    /// <param name="recipe">Who has to find it.</param>
-    /// <param name="mode">How the lease shares the lock. Only one recipe can say that so that all its users see it.</param>
+    /// <summary>The name of a lease's contender without its sequence number.</summary>
+    /// <param name="lease">The name of the lease's znode.</param>
+    /// <param name="recipe">The native recipe that must recognize the contender.</param>
+    /// <param name="mode">The lease's mode. Only Curator's read-write lock has a shared marker that all of its clients respect.</param>
     internal static string PrefixOf(string lease, NativeRecipe recipe, LockMode mode) =>
         IdOf(lease)
         + recipe switch
@@ -40,7 +40,7 @@ internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
             _ => mode == LockMode.Shared ? SharedTag : "__WRIT__",
         };
 
-    /// <summary>Parses a child's name; null if it is no contender, which has a number of ten digits at its end.</summary>
+    /// <summary>Parses a znode name; null if it does not end in a ten-digit sequence number.</summary>
     internal static NativeContender? Parse(string name)
     {
         if (
@@ -51,16 +51,18 @@ internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
             return null;
         }
 
-        // After 2147483647 the server goes on with -2147483648: more than 31 bits can only be such a number without its sign.
+        // The server's counter wraps from 2147483647 to -2147483648. Ten digits above int.MaxValue are such a number without its sign.
         int sequence = digits <= int.MaxValue ? (int)digits : unchecked((int)-digits);
         bool isShared = name.Contains(SharedTag, StringComparison.Ordinal) || name.Contains(KazooSharedTag, StringComparison.Ordinal);
         return new NativeContender(name, isShared ? LockMode.Shared : LockMode.Exclusive, sequence);
     }
 
-    /// <summary>Whether its directory has run out of numbers, or soon will: ZooKeeper then gives one number several times, or negative ones.</summary>
+    /// <summary>
+    /// Whether the directory's sequence counter has overflowed or soon will. ZooKeeper then assigns duplicate or negative numbers.
+    /// </summary>
     internal bool IsNearOverflow => Sequence is < 0 or > int.MaxValue - (1 << 24);
 
-    /// <summary>Whether this contender must wait while the other one is there.</summary>
+    /// <summary>Whether this contender must wait for the other one.</summary>
     internal bool IsBlockedBy(NativeContender other) =>
         other.Sequence < Sequence && (Mode == LockMode.Exclusive || other.Mode == LockMode.Exclusive);
 }

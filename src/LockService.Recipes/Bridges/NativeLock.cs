@@ -1,41 +1,62 @@
 using System.Text;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Bridges;
 
-/// <summary>A lock that programs take on ZooKeeper themselves, with Curator or kazoo. Whoever holds it here is one of the contenders there.</summary>
-/// <remarks><code>
-/// &lt;path&gt;/&lt;contender&gt;    (<see cref="NativeContender"/>) ephemeral for native clients, persistent for a lease, since that outlives its instance
-/// &lt;lease&gt;/.&lt;name&gt;         names the lease's contender: so the lease cannot be deleted without it, whoever ends the lease (<see cref="BoundContender"/>)
-/// </code></remarks>
-internal sealed class NativeLock(RecipeServices services, Bridge bridge, string name)
+/// <summary>
+/// A lock that Curator or kazoo clients take directly on ZooKeeper. The holder of our lease joins it as one more contender.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;path&gt;/&lt;contender&gt;   sequential; ephemeral for a native client, persistent for a lease (which outlives its instance)
+/// &lt;lease&gt;/.&lt;name&gt;      persistent; refers to the lease's contender (BoundContender)
+/// </code>
+/// <list type="number">
+/// <item>After the lease is granted, create its contender and the binding in one transaction.</item>
+/// <item>Watch the nearest blocking predecessor until there is none, and only then respond to the client.</item>
+/// <item>The transaction that ends the lease also deletes the contender. It cannot be forgotten, because ZooKeeper does not delete a
+/// lease's znode that still has the binding as a child.</item>
+/// </list>
+/// <para>Source: the lock and shared lock recipes in ZooKeeper's documentation, with the znode names of Curator and kazoo.</para>
+/// </remarks>
+internal sealed class NativeLock(
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    TimeProvider clock,
+    Bridge bridge,
+    string name
+)
 {
-    /// <summary>Contenders that a state describes.</summary>
+    /// <summary>The maximum number of contenders that <see cref="DescribeAsync"/> reads.</summary>
     private const int MaxDescribed = 100;
 
     private static readonly Dictionary<string, string> s_noMetadata = [];
 
     private readonly string _path = $"{bridge.Folder}/{ResourceName.ToNode(name)}";
 
-    /// <summary>What the contender of a lease is called, up to its number.</summary>
+    /// <summary>The name of a lease's contender without its sequence number.</summary>
     internal string ContenderOf(string lease, LockMode mode) => NativeContender.PrefixOf(lease, bridge.Recipe, mode);
 
-    /// <summary>Makes the contender of a lease, behind all that are there.</summary>
-    /// <param name="lease">The lease's node.</param>
+    /// <summary>Creates a lease's contender at the end of the native queue.</summary>
+    /// <param name="lease">The path of the lease's znode.</param>
     /// <param name="contender">See <see cref="ContenderOf"/>.</param>
-    /// <param name="owner">What native clients are shown.</param>
+    /// <param name="owner">The contender's data, which native clients show as its owner.</param>
     /// <returns>False if the lease has ended.</returns>
     internal async Task<bool> EnterAsync(string lease, string contender, string owner)
     {
-        Deadline deadline = services.Lanes.NewDeadline();
+        Deadline deadline = pipelines.NewDeadline();
         while (true)
         {
-            AtomicWrite unit = new AtomicWrite(_path)
+            // The contender is part of a lease that the quotas have already admitted.
+            AtomicWrite unit = new AtomicWrite(_path) { IsExempt = true }
                 .Create(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"), CreateMode.Persistent)
                 .Create($"{_path}/{contender}", Encoding.UTF8.GetBytes(owner), CreateMode.PersistentSequential);
-            CommitResult result = await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
+            CommitResult result = await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
             if (result.Committed || result is { Error: ErrorCode.NoNode, FailedIndex: 0 })
             {
                 return result.Committed;
@@ -43,67 +64,63 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
 
             if (result.Error != ErrorCode.NoNode)
             {
-                throw new StoreUnavailableException($"ZooKeeper refuses the contender of a lock: {result.Error}.");
+                throw new StoreUnavailableException($"ZooKeeper rejected the contender znode of a bridged lock: {result.Error}.");
             }
 
-            await services
-                .Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline)
-                .ConfigureAwait(false);
+            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline);
         }
     }
 
-    /// <summary>Finds whom a lease's contender has to wait for: the last one of those that block it. Null if it holds the lock.</summary>
-    /// <exception cref="StoreUnavailableException">It is not there any more, the numbers tell no order, or ZooKeeper was away.</exception>
+    /// <summary>Returns the nearest predecessor that blocks a contender; null if the contender holds the lock.</summary>
+    /// <exception cref="StoreUnavailableException">
+    /// The contender was deleted, the sequence numbers are about to overflow, or ZooKeeper is unavailable.
+    /// </exception>
     internal async Task<NativeContender?> FindBlockerAsync(string contender)
     {
-        NativeContender[] all = await ListAsync(CancellationToken.None).ConfigureAwait(false);
+        NativeContender[] all = await ListAsync(CancellationToken.None);
         NativeContender own = Array.Find(all, one => one.Name.StartsWith(contender, StringComparison.Ordinal))
-            ?? throw new StoreUnavailableException("The place in a queue was lost.");
+            ?? throw new StoreUnavailableException("The contender znode of the bridged lock was deleted, so the queue position is lost.");
         return Array.Exists(all, one => one.IsNearOverflow)
             ? throw new StoreUnavailableException(
-                $"ZooKeeper runs out of sequence numbers in {_path}. They begin anew when that node is removed."
+                $"ZooKeeper is running out of sequence numbers in {_path}. Delete that znode to reset them."
             )
             : Array.FindLast(all, own.IsBlockedBy);
     }
 
-    /// <summary>Waits until a contender has gone, or the time is over.</summary>
+    /// <summary>Waits until a contender is deleted or the timeout elapses.</summary>
     internal async Task WaitAsync(NativeContender blocker, TimeSpan time, CancellationToken stop)
     {
-        Watched<Stat?> seen = await services
-            .Store.ReadAsync((client, token) => client.WatchExistsAsync($"{_path}/{blocker.Name}", token), services.Lanes.NewDeadline())
-            .ConfigureAwait(false);
+        Watched<Stat?> seen = await store.ReadAsync(
+            (client, token) => client.WatchExistsAsync($"{_path}/{blocker.Name}", token),
+            pipelines.NewDeadline()
+        );
         using Watch watch = seen.Watch;
         if (seen.Value is not null)
         {
-            await ((Task)watch.Changed).WaitAsync(time, services.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)watch.Changed).WaitAsync(time, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Adds the native clients to what is known of the lock here. Who has a lease and still waits for them is a waiter.</summary>
-    /// <param name="state">The holders of leases, and who waits for one.</param>
-    /// <param name="leases">The names of the holders' nodes.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    internal async Task<LockState> DescribeAsync(LockState state, IEnumerable<string> leases, CancellationToken cancellation)
+    /// <summary>
+    /// Merges the native contenders into a lock's state. A lease holder that still waits for native clients is shown as a waiter.
+    /// </summary>
+    /// <param name="state">The lock's holders and waiters within the service.</param>
+    /// <param name="leases">The znode names of the holders' leases.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    internal async Task<LockState> DescribeAsync(LockState state, IEnumerable<string> leases, CancellationToken cancellationToken)
     {
-        NativeContender[] all = await ListAsync(cancellation).ConfigureAwait(false);
-        NodeData?[] nodes = await services
-            .Store.ReadAsync(
-                (client, token) =>
-                    services.Reads.GetDataAsync(
-                        client,
-                        [.. all.Take(MaxDescribed).Select(one => $"{_path}/{one.Name}")],
-                        latest: false,
-                        token
-                    ),
-                cancellation
-            )
-            .ConfigureAwait(false);
+        NativeContender[] all = await ListAsync(cancellationToken);
+        NodeData?[] nodes = await store.ReadAsync(
+            (client, token) =>
+                reads.GetDataAsync(client, [.. all.Take(MaxDescribed).Select(one => $"{_path}/{one.Name}")], latest: false, token),
+            cancellationToken
+        );
         var leased = leases.Zip(state.Holders).ToDictionary(one => NativeContender.IdOf(one.First), one => one.Second);
         List<LockHolder> holders = [];
         List<LockHolder> waiting = [];
         foreach ((NativeContender contender, NodeData? node) in all.Zip(nodes))
         {
-            // A persistent one without a lease stands for a lock delay.
+            // A persistent contender without a lease represents a lock delay, and is not shown.
             LockHolder? who =
                 leased.Remove(contender.Id, out LockHolder? ours) ? ours
                 : node is { Stat.EphemeralOwner: not 0 }
@@ -122,9 +139,9 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
             }
         }
 
-        // Those whose contenders are about to come.
+        // These leases were granted but have not created their contenders yet.
         waiting.AddRange(leased.Values);
-        DateTimeOffset now = services.Clock.GetUtcNow();
+        DateTimeOffset now = clock.GetUtcNow();
         return state with
         {
             Holders = holders,
@@ -139,12 +156,13 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
         };
     }
 
-    /// <summary>All contenders in their order, those included that came before the call.</summary>
-    private async Task<NativeContender[]> ListAsync(CancellationToken cancellation)
+    /// <summary>Lists all contenders in queue order. The read is linearizable.</summary>
+    private async Task<NativeContender[]> ListAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await services
-            .Store.ReadAsync((client, token) => services.Reads.GetNamesAsync(client, _path, token), cancellation)
-            .ConfigureAwait(false);
+        IReadOnlyList<string> names = await store.ReadAsync(
+            (client, token) => reads.GetNamesAsync(client, _path, token),
+            cancellationToken
+        );
         return [.. names.Select(NativeContender.Parse).OfType<NativeContender>().OrderBy(one => one.Sequence)];
     }
 }

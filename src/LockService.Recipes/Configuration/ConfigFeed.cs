@@ -1,13 +1,17 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Configuration;
 
-/// <summary>Follows all configuration keys. Used by one thread at a time.</summary>
-internal sealed class ConfigFeed(RecipeServices services, string directory) : Feed<ConfigEvent>(services, directory)
+/// <summary>
+/// Turns watch events for all configuration keys into <see cref="ConfigEvent"/>s. Not thread-safe; the base class serializes calls.
+/// </summary>
+internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory)
 {
-    /// <summary>By key the transaction of the state that was told last; 0 if there is no such key.</summary>
-    private readonly Dictionary<string, long> _told = [];
+    /// <summary>For each existing key, the zxid of the last state that was published as an event.</summary>
+    private readonly Dictionary<string, long> _publishedZxids = [];
 
     protected override ConfigEvent Resync => new(ConfigEventType.Resync, "");
 
@@ -15,14 +19,14 @@ internal sealed class ConfigFeed(RecipeServices services, string directory) : Fe
 
     protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes)
     {
-        _told.Clear();
+        _publishedZxids.Clear();
         foreach ((string name, NodeData node) in nodes.Where(one => IsWanted(one.Key) && !one.Value.Data.IsEmpty))
         {
-            _told[ResourceName.OfNode(name)] = node.Stat.ModifiedZxid;
+            _publishedZxids[ResourceName.OfNode(name)] = node.Stat.ModifiedZxid;
         }
     }
 
-    protected override void TakeIn(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
+    protected override void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
     {
         if (!IsWanted(name))
         {
@@ -31,20 +35,20 @@ internal sealed class ConfigFeed(RecipeServices services, string directory) : Fe
 
         DocumentNode<ConfigKey?> document = ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) ?? default;
         string key = ResourceName.OfNode(name);
-        if (Configuration.StateOf(key, document) is not { } state)
+        if (ConfigurationRecipe.StateOf(key, document) is not { } state)
         {
-            if (_told.Remove(key))
+            if (_publishedZxids.Remove(key))
             {
-                // Where nothing is left of the key, it was removed long ago, and nobody was told anything newer.
+                // Without a tombstone there is no zxid. The removal is then so old that no subscriber can have seen a newer state.
                 Log.Append(new ConfigEvent(ConfigEventType.Removed, key) { Tag = document.Zxid ?? long.MaxValue });
             }
         }
-        else if (_told.GetValueOrDefault(key) < state.Tag)
+        else if (_publishedZxids.GetValueOrDefault(key) < state.Tag)
         {
-            _told[key] = state.Tag;
+            _publishedZxids[key] = state.Tag;
             Log.Append(new ConfigEvent(ConfigEventType.Set, key) { State = state, Tag = state.Tag });
         }
     }
 
-    protected override TimeSpan? TellWhatIsDue() => null;
+    protected override TimeSpan? EmitDueEvents() => null;
 }

@@ -1,11 +1,12 @@
 using System.Text;
+using LockService.Recipes.Leases;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Elections;
 
 /// <summary>The leader of an election and its candidates.</summary>
 /// <param name="Name">The election.</param>
 /// <param name="Leader">The leader; null if there is none.</param>
-/// <param name="Candidates">The first 100 that wait, in the order in which they will lead.</param>
+/// <param name="Candidates">The first 100 waiting candidates, in the order in which they will be elected.</param>
 public sealed record ElectionState(string Name, ElectionLeader? Leader, IReadOnlyList<string> Candidates)
 {
     internal static ElectionState Of(LockState state) =>
@@ -24,12 +25,12 @@ public sealed record ElectionState(string Name, ElectionLeader? Leader, IReadOnl
         );
 }
 
-/// <summary>A leader as all can see it.</summary>
+/// <summary>The public information about a leader.</summary>
 /// <param name="Candidate">The leader's name.</param>
-/// <param name="Value">What it wants others to see, as JSON.</param>
+/// <param name="Value">The leader's published JSON value.</param>
 /// <param name="Term">Its term.</param>
-/// <param name="ElectedAt">Since when; for people to read.</param>
-/// <param name="Remaining">About how much is left of its lease; null for a leader that took leadership past the service.</param>
+/// <param name="ElectedAt">The time of the election. Informational only.</param>
+/// <param name="Remaining">The approximate remaining TTL; null if the leader has no lease of this service.</param>
 public sealed record ElectionLeader(string Candidate, ReadOnlyMemory<byte> Value, long Term, DateTimeOffset ElectedAt, TimeSpan? Remaining);
 
 /// <summary>Something that happened in an election.</summary>
@@ -43,16 +44,16 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
     /// <summary>The name of the present or former leader; null for <see cref="ElectionEventType.Resync"/>.</summary>
     public string? Candidate { get; init; }
 
-    /// <summary>What it wants others to see, as JSON.</summary>
+    /// <summary>The leader's published JSON value.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>Its term.</summary>
+    /// <summary>The leader's term.</summary>
     public long? Term { get; init; }
 
     /// <summary>The whole state; only for <see cref="ElectionEventType.Resync"/>.</summary>
     public ElectionState? State { get; init; }
 
-    /// <summary>What happens among contenders, as far as it concerns leaders; null if it does not.</summary>
+    /// <summary>Translates an event of the underlying lock; null if it does not change the leader or its value.</summary>
     internal static ElectionEvent? Of(LockEvent next)
     {
         ElectionEventType? type = next.Type switch
@@ -61,7 +62,7 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
             LockEventType.Acquired => ElectionEventType.Elected,
             LockEventType.Announced => ElectionEventType.Proclaimed,
             LockEventType.Released => ElectionEventType.Resigned,
-            LockEventType.Expired or LockEventType.Broken => ElectionEventType.Lost,
+            LockEventType.Expired or LockEventType.Revoked => ElectionEventType.Lost,
             _ => null,
         };
         return type is not { } known
@@ -75,21 +76,23 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
     }
 }
 
-/// <summary>What can happen in an election.</summary>
+/// <summary>The types of <see cref="ElectionEvent"/>.</summary>
 public enum ElectionEventType
 {
-    /// <summary>What happened until now may have been missed: the state as it is now. The first event of every new stream.</summary>
+    /// <summary>
+    /// A snapshot of the current state, which replaces events that may have been missed. Every new stream starts with one.
+    /// </summary>
     Resync,
 
-    /// <summary>A candidate leads.</summary>
+    /// <summary>A candidate was elected.</summary>
     Elected,
 
     /// <summary>The leader has a new value.</summary>
     Proclaimed,
 
-    /// <summary>The leader gave leadership back.</summary>
+    /// <summary>The leader resigned.</summary>
     Resigned,
 
-    /// <summary>The leader's lease has ended otherwise.</summary>
+    /// <summary>The leader's lease expired or was revoked.</summary>
     Lost,
 }

@@ -1,11 +1,20 @@
 using System.Runtime.CompilerServices;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>Reads groups and their members. What it sees of their leases it also gives to the lease observer.</summary>
-internal sealed class GroupReader(LeaseServices services)
+internal sealed class GroupReader(
+    LeaseReader leaseReader,
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    StoreReader store,
+    BatchedReads reads
+)
 {
     /// <summary>Members read with one request: their answers stay below 1 MiB, even if each has all the data that it may have.</summary>
     private const int MembersAtOnce = 200;
@@ -14,35 +23,40 @@ internal sealed class GroupReader(LeaseServices services)
     /// <param name="client">Where to read.</param>
     /// <param name="group">The group.</param>
     /// <param name="most">How many members to describe: the first ones by name.</param>
-    /// <param name="cancellation">Gives up.</param>
-    internal async Task<GroupState> ReadAsync(ZooKeeperClient client, LeaseResource group, int most, CancellationToken cancellation)
+    /// <param name="cancellationToken">Gives up.</param>
+    internal async Task<GroupState> ReadAsync(ZooKeeperClient client, LeaseResource group, int most, CancellationToken cancellationToken)
     {
-        Roster roster = await Roster.ReadAsync(client, group.Path, cancellation).ConfigureAwait(false);
+        Roster roster = await Roster.ReadAsync(client, group.Path, cancellationToken);
         var members = new List<GroupMember>();
-        IEnumerable<string> names = roster.Nodes.Select(MemberRecord.MemberOf).OfType<string>().Order(StringComparer.Ordinal).Take(most);
+        IEnumerable<string> names = roster.Nodes.Select(MemberRecord.MemberOf).OfType<string>().Order(ResourceName.Order).Take(most);
         foreach (string[] some in names.Chunk(MembersAtOnce))
         {
-            await foreach (GroupMember member in DescribeAsync(client, group, some, cancellation).ConfigureAwait(false))
+            await foreach (GroupMember member in DescribeAsync(client, group, some, cancellationToken))
             {
                 members.Add(member);
             }
         }
 
-        return new GroupState(group.Name, roster.Generation, members) { IsForgotten = roster.Directory is null };
+        return new GroupState(group.Name, roster.Generation, members)
+        {
+            IsForgotten = roster.Directory is null,
+            LeasePaths = [.. roster.Nodes.Where(node => Lease.IsNode(node)).Select(group.Child)],
+        };
     }
 
     /// <summary>Reads the member that has a lease; null if that has ended. Reflects every change acknowledged before the call.</summary>
-    internal async Task<(string Name, MemberRecord Record)?> FindAsync(Lease lease, CancellationToken cancellation)
+    internal async Task<(string Name, MemberRecord Record)?> FindAsync(Lease lease, CancellationToken cancellationToken)
     {
-        if (await new LeaseReader(services).FindAsync(lease, cancellation).ConfigureAwait(false) is not var (holder, _))
+        if (await leaseReader.FindAsync(lease, cancellationToken) is not var (holder, _))
         {
             return null;
         }
 
         string path = lease.Resource.Child(MemberRecord.NodeOf(holder.Owner));
-        NodeData?[] nodes = await services
-            .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, [path], latest: true, token), cancellation)
-            .ConfigureAwait(false);
+        NodeData?[] nodes = await store.ReadAsync(
+            (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
+            cancellationToken
+        );
         return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease == lease.Node
             ? (holder.Owner, record)
             : null;
@@ -53,12 +67,15 @@ internal sealed class GroupReader(LeaseServices services)
         ZooKeeperClient client,
         LeaseResource group,
         string[] names,
-        [EnumeratorCancellation] CancellationToken cancellation
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        NodeData?[] nodes = await services
-            .Reads.GetDataAsync(client, [.. names.Select(name => group.Child(MemberRecord.NodeOf(name)))], latest: false, cancellation)
-            .ConfigureAwait(false);
+        NodeData?[] nodes = await reads.GetDataAsync(
+            client,
+            [.. names.Select(name => group.Child(MemberRecord.NodeOf(name)))],
+            latest: false,
+            cancellationToken
+        );
         (string Name, MemberRecord Record)[] present =
         [
             .. from one in names.Zip(nodes)
@@ -66,22 +83,25 @@ internal sealed class GroupReader(LeaseServices services)
             where record is not null
             select (one.First, record),
         ];
-        NodeData?[] leases = await services
-            .Reads.GetDataAsync(client, [.. present.Select(one => group.Child(one.Record.Lease))], latest: false, cancellation)
-            .ConfigureAwait(false);
+        NodeData?[] leases = await reads.GetDataAsync(
+            client,
+            [.. present.Select(one => group.Child(one.Record.Lease))],
+            latest: false,
+            cancellationToken
+        );
         for (int i = 0; i < present.Length; i++)
         {
             if (leases[i] is { } node && LeaseRecord.Parse(node.Data) is { } held)
             {
                 (string name, MemberRecord record) = present[i];
                 string path = group.Child(record.Lease);
-                services.Leases.Observe(path, node.Stat.Version, held.Lease, services.Expiry, age: held.Age);
+                observer.Observe(path, node.Stat.Version, held.Lease, expiry, age: held.Age, writtenAtMs: node.Stat.ModifiedAt);
                 yield return new GroupMember(
                     name,
                     GroupState.ToUtf8(record.Data),
                     record.Weight,
                     record.Since,
-                    services.Leases.Remaining(path) ?? held.Lease
+                    observer.Remaining(path) ?? held.Lease
                 );
             }
         }

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>A group and its members.</summary>
 /// <param name="Name">The group.</param>
@@ -10,6 +10,9 @@ public sealed record GroupState(string Name, long Generation, IReadOnlyList<Grou
 {
     /// <summary>Whether nothing is kept of it, since nobody has been there for a while, or ever.</summary>
     internal bool IsForgotten { get; init; }
+
+    /// <summary>The znodes of the members' leases.</summary>
+    internal IReadOnlyList<string> LeasePaths { get; init; } = [];
 
     internal static ReadOnlyMemory<byte> ToUtf8(string json) => Encoding.UTF8.GetBytes(json);
 

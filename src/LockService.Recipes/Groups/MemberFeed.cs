@@ -1,19 +1,25 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Feeds;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>
 /// What happens among the members of a group. Only the nodes that bear their names count: leases come and go while a member restarts, and change with
 /// every renewal.
 /// </summary>
-internal sealed class MemberFeed(RecipeServices services, LeaseResource group) : Feed<GroupEvent>(services, group.Path)
+internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, LeaseResource group) : Feed<GroupEvent>(group.Path)
 {
     private readonly Dictionary<string, (MemberRecord Record, long Zxid)> _members = [];
 
     /// <summary>Nodes whose deletion is about to be reported, and was no member's own doing.</summary>
     private readonly HashSet<string> _expired = [];
+
+    private Deadline _nextPrioritization;
 
     /// <summary>Whether it also tells that the work is shared in another way.</summary>
     internal bool TellsOfWork { get; init; }
@@ -35,7 +41,7 @@ internal sealed class MemberFeed(RecipeServices services, LeaseResource group) :
         }
     }
 
-    protected override void TakeIn(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
+    protected override void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
     {
         if (name.Length == 0)
         {
@@ -59,6 +65,7 @@ internal sealed class MemberFeed(RecipeServices services, LeaseResource group) :
             {
                 bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) before);
                 _members[name] = (record, node.Stat.ModifiedZxid);
+                observer.Prioritize(group.Child(record.Lease));
                 if (before.Zxid != node.Stat.ModifiedZxid)
                 {
                     Tell(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
@@ -71,7 +78,20 @@ internal sealed class MemberFeed(RecipeServices services, LeaseResource group) :
         }
     }
 
-    protected override TimeSpan? TellWhatIsDue() => null;
+    /// <summary>Subscribers wait for members to expire, so their leases are prioritized. This method runs at least every 5 s.</summary>
+    protected override TimeSpan? EmitDueEvents()
+    {
+        if (_nextPrioritization.HasPassed(clock))
+        {
+            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
+            foreach ((MemberRecord record, _) in _members.Values)
+            {
+                observer.Prioritize(group.Child(record.Lease));
+            }
+        }
+
+        return null;
+    }
 
     private void Tell(GroupEventType type, string node, MemberRecord record) =>
         Log.Append(

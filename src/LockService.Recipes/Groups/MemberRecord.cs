@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>
 /// The data of the node that bears a member's name: what others see of the member, and which lease it has. The node comes, changes and goes in the
@@ -13,7 +13,7 @@ namespace LockService.Recipes;
 /// </summary>
 internal sealed record MemberRecord
 {
-    /// <summary>Behind a member's name in the name of its node. No member's name has it, and no contender's ends with it.</summary>
+    /// <summary>Appended to a member's name to form its znode name. No other child of a group's znode ends with it.</summary>
     private const char Mark = '=';
 
     /// <summary>The node of its lease, in the same directory.</summary>
@@ -35,13 +35,15 @@ internal sealed record MemberRecord
     internal static string? MemberOf(string node) => node.EndsWith(Mark) ? ResourceName.OfNode(node[..^1]) : null;
 
     /// <summary>
-    /// Adds writing it to the member's unit. The node that comes and goes with it makes this a change of the directory, of which the group's generation is
-    /// made.
+    /// Adds an update of the member's data to a write. The write also creates and deletes a sibling znode, because the group's generation
+    /// is derived from the last change to its children.
     /// </summary>
-    internal void AddChange(AtomicWrite unit, LeaseResource group, string member)
+    internal void AddDataUpdate(AtomicWrite unit, LeaseResource group, string member, string data)
     {
         string node = group.Child(NodeOf(member));
-        unit.Touch(node, ToBytes()).Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);
+        using AtomicWrite.ChargeScope charge = unit.ChargeAs(QuotaClass.Lease);
+        unit.Touch(node, (this with { Data = data }).ToBytes(), previousBytes: ToBytes().Length);
+        unit.Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);
     }
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, MemberRecordJson.Default.MemberRecord);

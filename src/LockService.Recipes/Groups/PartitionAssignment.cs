@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>
 /// Who works on which partition, as it is written in the group's directory. All members that asked share the work by their weights, each part
@@ -16,7 +16,7 @@ namespace LockService.Recipes;
 /// </remarks>
 /// <param name="partitions">How many there are; 0 before anybody has asked.</param>
 /// <param name="shares">Of those who asked, the first one first.</param>
-internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> shares)
+internal sealed class PartitionAssignment(int partitions, IReadOnlyList<MemberAssignment> shares)
 {
     internal static readonly PartitionAssignment None = new(0, []);
 
@@ -24,7 +24,7 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
 
     public int Partitions => partitions;
 
-    public IReadOnlyList<Share> Shares => shares;
+    public IReadOnlyList<MemberAssignment> Shares => shares;
 
     /// <summary>Parses what <see cref="ToBytes"/> has written; nothing if there is none.</summary>
     internal static PartitionAssignment Parse(ReadOnlySpan<byte> data) =>
@@ -33,7 +33,7 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, PartitionAssignmentJson.Default.PartitionAssignment);
 
     /// <summary>The share of a lease, and whether there is more to come once others have given it up; null if the lease has none.</summary>
-    internal (Share Share, bool IsOwed)? Find(string lease)
+    internal (MemberAssignment MemberAssignment, bool IsOwed)? Find(string lease)
     {
         for (int place = 0; place < shares.Count; place++)
         {
@@ -52,14 +52,14 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
     /// <param name="token">Higher than all tokens before.</param>
     /// <returns>The same object if nothing changes.</returns>
     internal PartitionAssignment Serve(
-        IReadOnlyList<(Share Newcomer, IReadOnlyList<PartitionHold> Released)> calls,
+        IReadOnlyList<(MemberAssignment Newcomer, IReadOnlyList<PartitionHold> Released)> calls,
         Func<string, bool> isMember,
         long token
     )
     {
-        List<Share> all = [.. shares.Where(share => isMember(share.Member))];
+        List<MemberAssignment> all = [.. shares.Where(share => isMember(share.Member))];
         Dictionary<string, int> places = all.Index().ToDictionary(one => one.Item.Member, one => one.Index);
-        foreach ((Share caller, IReadOnlyList<PartitionHold> released) in calls)
+        foreach ((MemberAssignment caller, IReadOnlyList<PartitionHold> released) in calls)
         {
             if (places.TryAdd(caller.Member, all.Count))
             {
@@ -67,7 +67,7 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
             }
             else
             {
-                Share present = all[places[caller.Member]];
+                MemberAssignment present = all[places[caller.Member]];
                 all[places[caller.Member]] = present.Lease == caller.Lease ? present.Without(released) : present.TakenOverBy(caller, token);
             }
         }

@@ -1,6 +1,6 @@
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>A group's directory as it was read, after everything that was acknowledged before.</summary>
 /// <param name="Directory">
@@ -32,14 +32,17 @@ internal sealed record Roster(NodeData? Directory, IReadOnlySet<string> Nodes, l
     internal static long GenerationOf(Stat directory) => GenerationOf(directory.ChildrenZxid, directory.ChildCount > 0);
 
     /// <summary>Reads the directory.</summary>
-    internal static async Task<Roster> ReadAsync(ZooKeeperClient client, string path, CancellationToken cancellation)
+    internal static async Task<Roster> ReadAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
     {
         string parent = path[..path.LastIndexOf('/')];
-        Task sync = client.SyncAsync(path, cancellation);
+        Task sync = client.SyncAsync(path, cancellationToken);
         // In this order: the parent changes when a group is forgotten, and must show that if the group was missing.
-        Task<ReadBatchResult> reading = client.ReadAsync(new ReadBatch().GetData(path).GetChildren(path).GetData(parent), cancellation);
-        await Task.WhenAll(sync, reading).ConfigureAwait(false);
-        ReadBatchResult read = await reading.ConfigureAwait(false);
+        Task<ReadBatchResult> reading = client.ReadAsync(
+            new ReadBatch().GetData(path).GetChildren(path).GetData(parent),
+            cancellationToken
+        );
+        await Task.WhenAll(sync, reading);
+        ReadBatchResult read = await reading;
         return read.Data(0) is { } directory && read.Children(1) is { } names
             ? new Roster(directory, names.ToHashSet(), directory.Stat.ChildrenZxid)
             : new Roster(null, new HashSet<string>(), read.Data(2)?.Stat.ChildrenZxid ?? 0);

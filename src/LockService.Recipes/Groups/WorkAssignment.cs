@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Groups;
 
 /// <summary>A partition of a group's work, as one member has it.</summary>
 /// <param name="Partition">Its number, from 0.</param>
@@ -14,7 +14,7 @@ public readonly record struct PartitionHold(
 /// <summary>What a member asks for that wants to know its work.</summary>
 public sealed record AssignmentOptions
 {
-    /// <summary>Into how many partitions the work is divided. All members must say the same. Range 1 to <see cref="Groups.MaxPartitions"/>.</summary>
+    /// <summary>Into how many partitions the work is divided. All members must say the same. Range 1 to <see cref="GroupRecipe.MaxPartitions"/>.</summary>
     public required int Partitions { get; init; }
 
     /// <summary>What the member has given up and not worked on since. Default none, range as many as there are partitions.</summary>
@@ -32,8 +32,8 @@ public sealed record AssignmentOptions
     internal void ThrowIfInvalid()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Partitions, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Partitions, Groups.MaxPartitions);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Released.Count, Groups.MaxPartitions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Partitions, GroupRecipe.MaxPartitions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Released.Count, GroupRecipe.MaxPartitions);
         ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Wait, TimeSpan.FromMinutes(10));
     }

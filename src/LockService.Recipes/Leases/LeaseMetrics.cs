@@ -1,83 +1,85 @@
 using System.Diagnostics.Metrics;
-using LockService.Recipes.Store;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store.Telemetry;
 
 namespace LockService.Recipes.Leases;
 
-/// <summary>
-/// What operators see of leases: how long callers wait for them, how many are refused, how long they are held and how they end. All is told by kind, as in
-/// routes. Names are tags only as <see cref="NameLabels"/> allows: the busiest are in <see cref="Hot"/>.
-/// </summary>
+/// <summary>The metrics of leases: wait time, hold time, rejections and the reasons for which leases end. Thread-safe.</summary>
+/// <remarks>
+/// To bound their cardinality, series are tagged by kind, and by name only for the resources in <see cref="NameLabels"/>. <see cref="Hot"/>
+/// ranks the busiest resources instead.
+/// </remarks>
 internal sealed class LeaseMetrics
 {
-    private static readonly LockEventType[] s_ends = [LockEventType.Released, LockEventType.Expired, LockEventType.Broken];
+    private static readonly LockEventType[] s_ends = [LockEventType.Released, LockEventType.Expired, LockEventType.Revoked];
 
     private readonly string _root;
     private readonly Histogram<double> _waited;
     private readonly Histogram<double> _held;
     private readonly Dictionary<string, KindCounts> _kinds;
 
-    internal LeaseMetrics(Meter meter, CoordinationOptions options, TimeProvider clock)
+    public LeaseMetrics(Meter meter, CoordinationOptions options, TimeProvider clock)
     {
         _root = options.Root;
         _kinds = LeaseKind.All.ToDictionary(kind => kind.Folder, kind => new KindCounts(kind, new NameLabels(options, kind.Folder)));
         KindCounts[] series = [.. _kinds.Values.SelectMany(kind => kind.Named.Values.Prepend(kind))];
         Hot = new HotMinutes(clock);
 
-        // From what takes a transaction to what takes as long as anybody may wait.
+        // The buckets range from the duration of one transaction to several minutes of waiting.
         _waited = meter.CreateHistogram(
             "lockservice.leases.wait",
             "s",
-            "Time from a request to the lease that it got, by kind; the count is that of grants",
+            "Time from an acquire request to its grant, by kind",
             null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300] }
         );
         _held = meter.CreateHistogram(
             "lockservice.leases.hold",
             "s",
-            "How long leases were held that ended through this instance, by kind, if it knew them before",
+            "Hold time of the leases that this instance tracked and ended, by kind",
             null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 30, 60, 300, 1_800, 7_200] }
         );
 
-        // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
+        // Observable counters export 0 from the start. An alert on a rate would miss the first event of a series that did not exist before.
         meter.CreateObservableCounter(
-            "lockservice.leases.refused",
-            () => series.Select(kind => kind.MeasureRefused()),
+            "lockservice.leases.rejected",
+            () => series.Select(kind => kind.MeasureRejected()),
             "{request}",
-            "Requests for a lease that did not get it in time, by kind"
+            "Acquire requests that were rejected or timed out, by kind"
         );
         meter.CreateObservableCounter(
             "lockservice.leases.ended",
             () => series.SelectMany(kind => s_ends.Select(kind.MeasureEnded)),
             "{lease}",
-            "Leases that ended through this instance, by kind and reason: released, expired, broken"
+            "Leases that this instance ended, by kind and reason: released, expired, revoked"
         );
     }
 
-    /// <summary>What was used most lately.</summary>
+    /// <summary>The busiest resources of the last minutes.</summary>
     internal HotMinutes Hot { get; }
 
-    /// <summary>A request for a lease has its answer, or its caller has left.</summary>
-    /// <param name="request">What it was for.</param>
-    /// <param name="result">The answer; null if there was none.</param>
-    /// <param name="waited">How long that took.</param>
-    /// <param name="hasQueued">Whether it waited in a queue.</param>
+    /// <summary>Records a finished acquire request, including a conversion.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="result">The result; null if the request failed or was cancelled.</param>
+    /// <param name="waited">The duration of the request.</param>
+    /// <param name="hasQueued">Whether it had to wait in a queue.</param>
     internal void Answered(LeaseRequest request, AcquireResult? result, TimeSpan waited, bool hasQueued)
     {
         bool isGranted = result is AcquireResult.Granted;
-        bool isRefused = result is AcquireResult.Held or AcquireResult.Misfit;
+        bool isRejected = result is AcquireResult.Held or AcquireResult.LimitConflict;
         if (isGranted)
         {
             Granted(request.Resources[0].Path, waited);
         }
-        else if (isRefused)
+        else if (isRejected)
         {
-            Interlocked.Increment(ref KindOf(request.Resources[0].Path).Refused);
+            Interlocked.Increment(ref KindOf(request.Resources[0].Path).Rejected);
         }
 
         var usage = new HotUsage(
             isGranted ? 1 : 0,
-            isRefused ? 1 : 0,
+            isRejected ? 1 : 0,
             hasQueued ? 1 : 0,
             hasQueued ? waited : TimeSpan.Zero,
             TimeSpan.Zero
@@ -88,13 +90,13 @@ internal sealed class LeaseMetrics
         }
     }
 
-    /// <summary>A lease was granted on what is in this directory.</summary>
+    /// <summary>Records a grant on the resource with the given path.</summary>
     internal void Granted(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tags);
 
-    /// <summary>A lease has ended.</summary>
-    /// <param name="resource">What it was on.</param>
-    /// <param name="ending">Why, and whether another of its resources stands for it.</param>
-    /// <param name="held">How long it was held; null if that is not known here.</param>
+    /// <summary>Records the end of a lease.</summary>
+    /// <param name="resource">The resource's path.</param>
+    /// <param name="ending">How the lease ended.</param>
+    /// <param name="held">How long it was held; null if this instance did not track it.</param>
     internal void Ended(string resource, Ending ending, TimeSpan? held)
     {
         KindCounts kind = KindOf(resource);
@@ -119,13 +121,13 @@ internal sealed class LeaseMetrics
         }
     }
 
-    /// <summary>Whether what is in this directory can be hot. Groups cannot: their members do not contend, and stay.</summary>
+    /// <summary>Whether a resource takes part in the ranking. Groups do not, because their members do not contend.</summary>
     internal bool IsRanked(string directory) => KindOf(directory).IsRanked;
 
-    /// <summary>As much of a time as can lie in the window of what is hot.</summary>
+    /// <summary>Limits a duration to the time window of the ranking.</summary>
     internal static TimeSpan WithinWindow(TimeSpan time) => time < HotResources.Window ? time : HotResources.Window;
 
-    /// <summary>The kind is the folder below the root.</summary>
+    /// <summary>Selects the series for a path of the form <c>root/folder/name</c>.</summary>
     private KindCounts KindOf(string directory)
     {
         ReadOnlySpan<char> path = directory.AsSpan(_root.Length + 1);
@@ -133,13 +135,12 @@ internal sealed class LeaseMetrics
         return _kinds.GetAlternateLookup<ReadOnlySpan<char>>()[path[..slash]].Of(path[(slash + 1)..]);
     }
 
-    /// <summary>What is counted of one kind, or of those of its resources that have one label.</summary>
+    /// <summary>The counters of one kind, or of its resources with one name label.</summary>
     private sealed class KindCounts(LeaseKind kind, NameLabels labels, string? label = null)
     {
-        /// <summary>Requests that were refused.</summary>
-        internal long Refused;
+        internal long Rejected;
 
-        /// <summary>Leases that ended, by <see cref="LockEventType"/>.</summary>
+        /// <summary>Indexed by <see cref="LockEventType"/>.</summary>
         internal readonly long[] Ended = new long[Enum.GetValues<LockEventType>().Length];
 
         internal bool IsRanked => kind != LeaseKind.Group;
@@ -153,7 +154,7 @@ internal sealed class LeaseMetrics
         internal KindCounts Of(ReadOnlySpan<char> node) =>
             Named.Count > 0 && labels.Find(ResourceName.OfNode(node.ToString())) is { } found ? Named[found] : this;
 
-        internal Measurement<long> MeasureRefused() => new(Interlocked.Read(ref Refused), Tags);
+        internal Measurement<long> MeasureRejected() => new(Interlocked.Read(ref Rejected), Tags);
 
         internal Measurement<long> MeasureEnded(LockEventType reason) =>
             new(Interlocked.Read(ref Ended[(int)reason]), [.. Tags, new("reason", reason.ToString().ToLowerInvariant())]);

@@ -1,126 +1,155 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Recipes.Engine;
-using LockService.Recipes.Leases;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Locks;
 
 /// <summary>
-/// Leases of all kinds, many in one call: the heartbeat of a process that holds many things. Each is renewed or released as if it had come alone, by any
-/// instance.
+/// Renews or releases many leases of any kind in one call, for example as the heartbeat of a process. Each lease is treated as in a
+/// separate request.
 /// </summary>
 /// <remarks>
-/// 1. All leases are read at once. Those that have ended are lost, and cost no transaction.
-/// 2. Each of the others is renewed or ended on its own condition. Those that are under way together share transactions, 200 or so each.
-/// 3. Under a key the outcome is recorded behind all of them.
-/// <para>Lost connection, or not all done in time: what was done stays done, and the call fails as a whole. It may be repeated, with or without a key:
-/// a lease that lasts is renewed again, one that was released is lost. An instance that dies has done some of them, and recorded nothing.</para>
-/// <para>It does not promise one moment for all leases. Locks that must go together are one lease (<see cref="MultiLocks"/>).</para>
+/// The steps of a call:
+/// <list type="number">
+/// <item>Read all leases in one batch. Leases that have ended are reported as lost and need no write.</item>
+/// <item>Renew or release each remaining lease with its own version check. The commit pipelines batch these writes.</item>
+/// <item>If the request has an idempotency key, write its record after all leases are done.</item>
+/// </list>
+/// <para>The call is not atomic; use <see cref="MultiLockRecipe"/> for locks that must change together. After a timeout or a crash, some
+/// leases may be done while the call as a whole fails. A retry is safe with or without a key: it renews live leases again, and reports
+/// leases that were already released as lost.</para>
 /// </remarks>
 public sealed class ManyLeases
 {
-    /// <summary>The most leases of one call.</summary>
+    /// <summary>The maximum number of leases in one call.</summary>
     public const int MaxLeases = 1_000;
 
-    private readonly LeaseServices _services;
+    private readonly RenewalFactory _renewals;
+    private readonly LeaseTerminator _terminator;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CommitPipelines _pipelines;
+    private readonly CoordinationOptions _options;
     private readonly LeaseBatches _batches;
+    private readonly FeedRegistry<RevokedLease> _revoked;
 
-    private readonly OpenFeeds<BrokenLease> _broken;
+    internal ManyLeases(
+        RenewalFactory renewals,
+        LeaseTerminator terminator,
+        IdempotentRequests idempotency,
+        CommitPipelines pipelines,
+        CoordinationOptions options,
+        LeaseBatches batches,
+        FeedRegistry<RevokedLease> revoked
+    )
+    {
+        _renewals = renewals;
+        _terminator = terminator;
+        _idempotency = idempotency;
+        _pipelines = pipelines;
+        _options = options;
+        _batches = batches;
+        _revoked = revoked;
+    }
 
-    internal ManyLeases(LeaseServices services, OpenFeeds<BrokenLease> broken) =>
-        (_services, _batches, _broken) = (services, new LeaseBatches(services), broken);
-
-    /// <summary>Opens a stream of the leases that are broken, whoever has them; dispose it to stop. One is enough for all that a program holds.</summary>
-    /// <param name="lastEventId">The id of the last event of an earlier stream, to go on behind it if that is still known; null for none.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    /// <exception cref="TooManyWaitersException">This instance serves as many streams as it may.</exception>
-    public async Task<Subscription<BrokenLease>> ListenToBrokenAsync(string? lastEventId, CancellationToken cancellation) =>
+    /// <summary>
+    /// Subscribes to the revocations of all leases, so that a client needs only one stream for everything it holds. Dispose the
+    /// subscription to stop.
+    /// </summary>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<RevokedLease>> ListenToRevokedAsync(string? lastEventId, CancellationToken cancellationToken) =>
         new(
-            _services,
-            await _broken
-                .ListenAsync(BrokenLeaseFeed.FolderOf(_services), () => new BrokenLeaseFeed(_services), cancellation)
-                .ConfigureAwait(false),
-            _ => Task.FromResult<BrokenLease?>(new BrokenLease(FencingToken: null)),
+            await _revoked.ListenAsync(
+                RevocationNotice.FolderOf(_options.Root),
+                () => new RevokedLeaseFeed(_options.Root),
+                cancellationToken
+            ),
+            _ => Task.FromResult<RevokedLease?>(new RevokedLease(FencingToken: null)),
             lastEventId
         );
 
-    /// <summary>Renews leases: each lasts its TTL from the moment this request was sent, at least.</summary>
-    /// <param name="leaseIds">1 to <see cref="MaxLeases"/>. One that is named twice counts once.</param>
+    /// <summary>Renews each lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
     /// <param name="ttl">A new TTL for all of them, 500 ms to 24 h; null keeps the present ones.</param>
-    /// <param name="key">
-    /// Under which key the request may be repeated; null for none. A repetition renews again, and makes no lease shorter that was renewed since.
-    /// </param>
-    /// <param name="cancellation">Gives up waiting for the answer.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away. None was renewed.</exception>
+    /// <param name="key">The idempotency key; null for none. A retry renews again, but never shortens a lease.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was renewed.</exception>
     /// <exception cref="EffectUnknownException">Some may have been renewed.</exception>
-    /// <exception cref="IdempotencyMismatchException">The key was used for another request. Nothing was done.</exception>
-    /// <exception cref="IdempotencyInProgressException">The same request is being served. Nothing was done for this one.</exception>
-    public Task<RenewedLeases> RenewAsync(IReadOnlyList<string> leaseIds, TimeSpan? ttl, KeyedRequest? key, CancellationToken cancellation)
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<RenewedLeases> RenewAsync(
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
     {
         AcquireOptions.ThrowIfInvalidTtl(ttl ?? TimeSpan.FromSeconds(30));
         string[] asked = Distinct(leaseIds);
-        return _services.Keyed.RunAsync(
-            key,
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
             async (record, deadline) =>
             {
-                RenewedLeases renewed = await RenewAllAsync(new RenewTerms(ttl, MayShorten: true), deadline, cancellation)
-                    .ConfigureAwait(false);
-                await RecordAsync(renewed.Renewed.Count > 0 ? record : null, [], deadline).ConfigureAwait(false);
+                RenewedLeases renewed = await RenewAllAsync(new RenewTerms(ttl, MayShorten: true), deadline, cancellationToken);
+                await RecordAsync(renewed.Renewed.Count > 0 ? record : null, [], deadline);
                 return renewed;
             },
-            async (_, deadline) =>
-                (await RenewAllAsync(new RenewTerms(ttl, MayShorten: false), deadline, CancellationToken.None).ConfigureAwait(false), true)
+            async (_, deadline) => (await RenewAllAsync(new RenewTerms(ttl, MayShorten: false), deadline, CancellationToken.None), true)
         );
 
         async Task<RenewedLeases> RenewAllAsync(RenewTerms terms, Deadline deadline, CancellationToken token)
         {
-            LockGrant?[] grants = await _batches
-                .ServeAsync(
-                    asked,
-                    seen => new Renewal(_services, seen.Lease, terms, record: null) { Seen = seen }.RunAsync(deadline, token),
-                    deadline
-                )
-                .ConfigureAwait(false);
+            LockGrant?[] grants = await _batches.ServeAsync(
+                asked,
+                seen => _renewals.Create(seen.Lease, terms, record: null).RunAsync(seen, deadline, token),
+                deadline
+            );
             return new RenewedLeases([.. grants.OfType<LockGrant>()], LostOf(asked, grants));
         }
     }
 
     /// <summary>
-    /// Ends leases; the next waiters get what becomes free. Goes on after the caller has left: it wanted the leases to end. A repetition finds lost what
-    /// the first request released, unless that came to its end and was made under the same key.
+    /// Releases leases and grants the next waiters. Cannot be cancelled. A retry reports the released leases as lost, unless the first
+    /// attempt completed and had the same idempotency key.
     /// </summary>
-    /// <param name="leaseIds">1 to <see cref="MaxLeases"/>. One that is named twice counts once.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away. None was released.</exception>
+    /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was released.</exception>
     /// <exception cref="EffectUnknownException">Some may have been released.</exception>
-    /// <exception cref="IdempotencyMismatchException">The key was used for another request. Nothing was done.</exception>
-    /// <exception cref="IdempotencyInProgressException">The same request is being served. Nothing was done for this one.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<ReleasedLeases> ReleaseAsync(IReadOnlyList<string> leaseIds, KeyedRequest? key)
     {
         string[] asked = Distinct(leaseIds);
-        return _services.Keyed.RunAsync(
-            key?.Ending(),
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
             async (record, deadline) =>
             {
-                Lease?[] ended = await _batches
-                    .ServeAsync(
-                        asked,
-                        async seen =>
-                            await _services
-                                .EndAsync(seen.Lease, seen.Held.Record, new Ending(seen.Lease.Node), deadline)
-                                .ConfigureAwait(false)
-                                ? seen.Lease
-                                : null,
-                        deadline
-                    )
-                    .ConfigureAwait(false);
+                Lease?[] ended = await _batches.ServeAsync(
+                    asked,
+                    async seen =>
+                        await _terminator.EndAsync(seen.Lease, seen.Held.Record, new Ending(seen.Lease.Node), deadline) ? seen.Lease : null,
+                    deadline
+                );
                 string[] lost = LostOf(asked, ended);
                 int[] places = [.. ended.Index().Where(one => one.Item is null).Select(one => one.Index)];
-                await RecordAsync(lost.Length < asked.Length ? record : null, places, deadline).ConfigureAwait(false);
+                await RecordAsync(lost.Length < asked.Length ? record : null, places, deadline);
                 return new ReleasedLeases(asked.Length - lost.Length, lost);
             },
             outcome =>
@@ -143,12 +172,13 @@ public sealed class ManyLeases
         where T : class => [.. asked.Where((_, i) => served[i] is null)];
 
     /// <summary>
-    /// Remembers a request that was carried out to its end. The record cannot come with the changes, which are many transactions: it says that all are done.
+    /// Writes the idempotency record of a completed call. The call spans many transactions, so the record is written separately after all
+    /// of them.
     /// </summary>
-    /// <param name="record">Null if there is nothing to be remembered.</param>
-    /// <param name="lost">Which leases were lost, by their places in the request.</param>
-    /// <param name="deadline">That of the call.</param>
-    private async Task RecordAsync(OutcomeRecord? record, int[] lost, Deadline deadline)
+    /// <param name="record">The record; null to write nothing.</param>
+    /// <param name="lost">The indexes of the lost leases in the request.</param>
+    /// <param name="deadline">The request's deadline.</param>
+    private async Task RecordAsync(IdempotencyRecord? record, int[] lost, Deadline deadline)
     {
         if (record is null)
         {
@@ -157,21 +187,26 @@ public sealed class ManyLeases
 
         var unit = new AtomicWrite(record.Path);
         record.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
-        await _services
-            .Lanes.CommitAsync(unit, deadline, CancellationToken.None)
-            .AfterEffectAsync("The leases were served, but that could not be recorded.")
-            .ConfigureAwait(false);
+        try
+        {
+            await _pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+        }
+        catch (CoordinationException e) when (e is not EffectUnknownException)
+        {
+            // The original exception would claim that nothing was applied.
+            throw new EffectUnknownException("The leases were processed, but the idempotency record could not be written.", e);
+        }
     }
 }
 
-/// <summary>What became of leases that were to be renewed.</summary>
-/// <param name="Renewed">Those that last, in the order of the request.</param>
-/// <param name="Lost">The ids of those that have ended or never were, in the order of the request.</param>
+/// <summary>The result of a batch renewal.</summary>
+/// <param name="Renewed">The renewed leases, in the order of the request.</param>
+/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
 public sealed record RenewedLeases(IReadOnlyList<LockGrant> Renewed, IReadOnlyList<string> Lost);
 
-/// <summary>What became of leases that were to be released.</summary>
-/// <param name="Released">How many were ended.</param>
-/// <param name="Lost">The ids of those that had ended before or never were, in the order of the request.</param>
+/// <summary>The result of a batch release.</summary>
+/// <param name="Released">The number of leases that were released.</param>
+/// <param name="Lost">The ids of the leases that had already ended or never existed, in the order of the request.</param>
 public sealed record ReleasedLeases(int Released, IReadOnlyList<string> Lost);
 
 [JsonSerializable(typeof(int[]))]

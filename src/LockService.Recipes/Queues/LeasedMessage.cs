@@ -1,15 +1,17 @@
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues.Storage;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>A message on lease.</summary>
-/// <param name="MessageId">Its id, the same at every delivery.</param>
+/// <summary>A message that was leased to a consumer.</summary>
+/// <param name="MessageId">The message's id, which is the same for every delivery.</param>
 /// <param name="LeaseId">The secret that acknowledges this delivery.</param>
 /// <param name="Body">The body, UTF-8 JSON.</param>
-/// <param name="Priority">Its priority.</param>
+/// <param name="Priority">The priority, 0 to 9.</param>
 /// <param name="DeliveryCount">1 at the first delivery.</param>
-/// <param name="EnqueuedAt">When it was enqueued, by a server's wall clock; for people to read.</param>
-/// <param name="Lease">How long it is hidden from other consumers, counted from the sending of the request plus the time waited.</param>
+/// <param name="EnqueuedAt">When the message was enqueued, on ZooKeeper's wall clock. Informational only.</param>
+/// <param name="Lease">
+/// How long the message is hidden from other consumers, counted from when the request was sent plus the time it waited.
+/// </param>
 public sealed record LeasedMessage(
     string MessageId,
     string LeaseId,
@@ -20,14 +22,20 @@ public sealed record LeasedMessage(
     TimeSpan Lease
 )
 {
+    /// <summary>The time of the run that enqueued the message; null if no schedule did.</summary>
+    public DateTimeOffset? ScheduledAt { get; init; }
+
     internal static LeasedMessage Of(DeliveryId id, MessageContent content, int deliveryCount, TimeSpan lease) =>
         new(
-            DeliveryId.MessageId(id.Life, id.Message),
+            DeliveryId.MessageId(id.Incarnation, id.Message),
             id.ToLeaseId(),
             content.Body,
             id.Message.Priority,
             deliveryCount,
             DateTimeOffset.FromUnixTimeMilliseconds(content.EnqueuedAtMs),
             lease
-        );
+        )
+        {
+            ScheduledAt = content.ScheduledAt,
+        };
 }

@@ -1,8 +1,8 @@
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues.Storage;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>A message to be put into a queue.</summary>
+/// <summary>A message to enqueue.</summary>
 /// <param name="Body">UTF-8 JSON, at most 256 KiB.</param>
 public sealed record NewMessage(ReadOnlyMemory<byte> Body)
 {
@@ -13,23 +13,31 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
 
     private static readonly TimeSpan s_longestLife = TimeSpan.FromDays(14);
 
-    /// <summary>0 to 9; 9 leaves first. Default 0.</summary>
+    /// <summary>The priority, 0 to 9. Higher priorities are delivered first. Default 0.</summary>
     public int Priority { get; init; }
 
-    /// <summary>How long it is hidden from all consumers first. Default: not at all; at most 7 days.</summary>
+    /// <summary>How long the message is hidden before its first delivery. Default zero, at most 7 days.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>After what time it is removed if no caller has leased it; null for never. 1 ms to 14 days.</summary>
+    /// <summary>
+    /// The time after which the message is deleted, unless it is leased at that moment. Range 1 ms to 14 days; null for no limit.
+    /// </summary>
     public TimeSpan? TimeToLive { get; init; }
 
     /// <summary>
-    /// A message with the same key within the queue's window is not put into it; the id of the earlier one is answered. Null for none. At most
-    /// 128 characters.
+    /// If a message with the same key was enqueued within the queue's deduplication window, this message is dropped and the earlier id is
+    /// returned. At most 128 characters; null for none.
     /// </summary>
     public string? DeduplicationKey { get; init; }
 
-    /// <summary>Messages of one group are delivered one after the other, in their order. Null for none. At most 128 characters, none of them a control character.</summary>
+    /// <summary>
+    /// Messages with the same group id are delivered one at a time, in order. At most 128 characters without control characters; null for
+    /// none.
+    /// </summary>
     public string? GroupId { get; init; }
+
+    /// <summary>The time of the schedule's run that enqueues the message; null for a message from a client.</summary>
+    internal DateTimeOffset? ScheduledAt { get; init; }
 
     internal static TimeSpan LongestDelay { get; } = TimeSpan.FromDays(7);
 
@@ -62,7 +70,10 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
             )
         )
         {
-            throw new ArgumentException("A priority, a delay, a time to live, a key or a group is out of its range.", nameof(messages));
+            throw new ArgumentException(
+                "A message's priority, delay, TTL, deduplication key or group id is out of range.",
+                nameof(messages)
+            );
         }
     }
 }

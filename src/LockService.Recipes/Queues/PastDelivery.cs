@@ -1,28 +1,28 @@
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>A delivery of a message, as the message remembers it.</summary>
+/// <summary>One entry in a message's delivery history.</summary>
 public sealed record PastDelivery
 {
-    /// <summary>When it began, in milliseconds since 1970 by ZooKeeper's wall clock; for people to read.</summary>
+    /// <summary>When the delivery began, in Unix milliseconds on ZooKeeper's wall clock. Informational only.</summary>
     public long AtMs { get; init; }
 
-    /// <summary>Who got the message; null if that was not said.</summary>
+    /// <summary>The consumer's name; null if it gave none.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>How it ended.</summary>
+    /// <summary>How the delivery ended.</summary>
     public DeliveryEnd Ended { get; init; }
 
-    /// <summary>Why the message was given back; null if that was not said.</summary>
+    /// <summary>The reason that the consumer gave with its nack; null for none.</summary>
     public string? Reason { get; init; }
 }
 
-/// <summary>How the delivery of a message that is still there ended.</summary>
+/// <summary>How a delivery ended. An acknowledged message is deleted, so it has no history.</summary>
 public enum DeliveryEnd
 {
-    /// <summary>It has not: the message is on lease.</summary>
+    /// <summary>The delivery has not ended: the message is still leased.</summary>
     Leased,
 
-    /// <summary>The consumer gave the message back.</summary>
+    /// <summary>The consumer returned the message with a nack.</summary>
     Nacked,
 
     /// <summary>The lease ended without an acknowledgement.</summary>

@@ -1,6 +1,6 @@
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>Something that happened in a queue that people want to know.</summary>
+/// <summary>An event of a queue.</summary>
 /// <param name="Type">What happened.</param>
 /// <param name="Name">The queue.</param>
 public sealed record QueueEvent(QueueEventType Type, string Name) : CoordinationEvent
@@ -8,19 +8,21 @@ public sealed record QueueEvent(QueueEventType Type, string Name) : Coordination
     /// <inheritdoc/>
     public override bool IsResync => Type == QueueEventType.Resync;
 
-    /// <summary>The message that it is about.</summary>
+    /// <summary>The id of the message that the event concerns.</summary>
     public string? MessageId { get; init; }
 
     /// <summary>The whole state; only for <see cref="QueueEventType.Resync"/>.</summary>
     public QueueState? State { get; init; }
 }
 
-/// <summary>What can happen in a queue.</summary>
+/// <summary>The types of <see cref="QueueEvent"/>.</summary>
 public enum QueueEventType
 {
-    /// <summary>What happened until now may have been missed: the state as it is now. The first event of every new stream.</summary>
+    /// <summary>
+    /// A snapshot of the current state, which replaces events that may have been missed. Every new stream starts with one.
+    /// </summary>
     Resync,
 
-    /// <summary>A message was delivered as often as it may be, and has become a dead letter.</summary>
+    /// <summary>A message reached its maximum number of deliveries and became a dead letter.</summary>
     DeadLettered,
 }

@@ -1,73 +1,100 @@
 using System.Globalization;
-using LockService.Recipes.Queueing;
-using LockService.Recipes.Queueing.Backlog;
-using LockService.Recipes.Queueing.Deliveries;
-using LockService.Recipes.Queueing.Upkeep;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Idempotency;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>The messages of queues as operators see them: none of this leases a message, and nothing but force changes one that a consumer has.</summary>
+/// <summary>
+/// An operator's access to messages: listing, changing, deleting and redriving. It never leases a message, and changes a leased message
+/// only when forced.
+/// </summary>
 public sealed class QueueMessages
 {
-    private readonly QueueServices _services;
-    private readonly DeliveryMoves _moves;
-    private readonly Func<string, KnownQueue> _find;
+    private readonly LocalQueues _queues;
+    private readonly QueueListing _queueListing;
+    private readonly MessageListing _listing;
+    private readonly MessageChanges _changes;
+    private readonly BulkMessageChanges _bulkChanges;
+    private readonly FeedRegistry<QueueEvent> _feeds;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CoordinationOptions _options;
 
-    /// <param name="services">What the steps share.</param>
-    /// <param name="moves">What becomes of messages.</param>
-    /// <param name="find">What this instance knows of a queue; fails for what is no name, and while the instance is shutting down.</param>
-    internal QueueMessages(QueueServices services, DeliveryMoves moves, Func<string, KnownQueue> find) =>
-        (_services, _moves, _find) = (services, moves, find);
+    internal QueueMessages(
+        LocalQueues queues,
+        QueueListing queueListing,
+        MessageListing listing,
+        MessageChanges changes,
+        BulkMessageChanges bulkChanges,
+        FeedRegistry<QueueEvent> feeds,
+        IdempotentRequests idempotency,
+        CoordinationOptions options
+    )
+    {
+        _queues = queues;
+        _queueListing = queueListing;
+        _listing = listing;
+        _changes = changes;
+        _bulkChanges = bulkChanges;
+        _feeds = feeds;
+        _idempotency = idempotency;
+        _options = options;
+    }
 
-    /// <summary>Shows messages in the order in which they leave.</summary>
+    /// <summary>Lists messages in delivery order.</summary>
     /// <param name="name">The queue.</param>
-    /// <param name="state">In which state.</param>
-    /// <param name="after">The id of the message behind which to begin; empty to begin at the first.</param>
-    /// <param name="limit">The most messages; fewer come if their bodies have more than 4 MiB.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <returns>Null if there is no such queue.</returns>
-    /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
+    /// <param name="state">The state of the messages to list.</param>
+    /// <param name="after">The id of the message after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size. The page ends early if the bodies exceed 4 MiB.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>Null if the queue does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
-    public Task<Page<SeenMessage>?> ListAsync(string name, MessageState state, string after, int limit, CancellationToken cancellation)
+    public Task<Page<SeenMessage>?> ListAsync(string name, MessageState state, string after, int limit, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        _find(name);
-        return new MessageListing(_services).ReadAsync(name, state, after, limit, cancellation);
+        ResourceName.ThrowIfInvalid(name);
+        return _listing.ReadAsync(name, state, after, limit, cancellationToken);
     }
 
-    /// <summary>Shows one message. Sees every change acknowledged before.</summary>
-    /// <returns>Null if there is no such message, or no such queue.</returns>
+    /// <summary>Reads one message. The result reflects every change that was acknowledged before the call.</summary>
+    /// <returns>Null if the message or the queue does not exist.</returns>
     /// <inheritdoc cref="ListAsync" path="/exception"/>
-    public Task<SeenMessage?> FindAsync(string name, string messageId, CancellationToken cancellation)
+    public Task<SeenMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken)
     {
-        _find(name);
-        return new MessageListing(_services).FindAsync(name, messageId, cancellation);
+        ResourceName.ThrowIfInvalid(name);
+        return _listing.FindAsync(name, messageId, cancellationToken);
     }
 
-    /// <summary>Lets a message be delivered at another time, or with another priority. A dead letter that gets a delay is delivered again.</summary>
+    /// <summary>Changes a message's delay or priority. A dead letter that is given a delay becomes deliverable again.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="messageId">The message.</param>
-    /// <param name="delay">How long it stays hidden from now on; zero if it is ready at once, null for as long as before.</param>
-    /// <param name="priority">0 to 9; null for the same. With another one it comes behind those that have it, and has another id.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <returns>What became of it, and the message's id after it.</returns>
-    /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
+    /// <param name="delay">The new delay, counted from now; zero to make the message ready, null to keep the current delay.</param>
+    /// <param name="priority">
+    /// The new priority, 0 to 9; null to keep it. With a new priority the message gets a new id and goes to the back of that priority.
+    /// </param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The outcome and the message's id, which changes with its priority.</returns>
+    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
     public Task<(MessageChange Change, string MessageId)> ChangeAsync(
         string name,
         string messageId,
         TimeSpan? delay,
         int? priority,
         KeyedRequest? key,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(priority ?? 0, MessageName.Priorities);
-        var changes = new MessageChanges(_find(name), _services, _moves);
-        return _services.Keyed.RunAsync(
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return _idempotency.RunAsync(
             key,
-            (record, deadline) => changes.ChangeAsync(messageId, delay, priority, record, deadline, cancellation),
+            (record, deadline) => _changes.ChangeAsync(queue, messageId, delay, priority, record, deadline, cancellationToken),
             outcome => (MessageChange.Done, QueueOutcome.Parse(outcome.Json)[0])
         );
     }
@@ -75,90 +102,104 @@ public sealed class QueueMessages
     /// <summary>Removes a message.</summary>
     /// <param name="name">The queue.</param>
     /// <param name="messageId">The message.</param>
-    /// <param name="isForced">Whether also while a consumer has it, whose lease then ends at once.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <param name="cancellation">Stops waiting for the answer.</param>
-    /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
-    public Task<MessageChange> RemoveAsync(string name, string messageId, bool isForced, KeyedRequest? key, CancellationToken cancellation)
+    /// <param name="isForced">Whether to delete the message even if it is leased, which ends the lease.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    public Task<MessageChange> RemoveAsync(
+        string name,
+        string messageId,
+        bool isForced,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
     {
-        var changes = new MessageChanges(_find(name), _services, _moves);
-        return _services.Keyed.RunAsync(
-            key?.Ending(),
-            (record, deadline) => changes.RemoveAsync(messageId, isForced, record, deadline, cancellation),
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
+            (record, deadline) => _changes.RemoveAsync(queue, messageId, isForced, record, deadline, cancellationToken),
             _ => MessageChange.Done
         );
     }
 
     /// <summary>Removes all messages that are in a state.</summary>
     /// <param name="name">The queue.</param>
-    /// <param name="state">In which; null for all but those that consumers have.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <param name="cancellation">Stops; what is removed stays so.</param>
-    /// <returns>How many; null if there is no such queue.</returns>
-    /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
-    public Task<long?> PurgeAsync(string name, MessageState? state, KeyedRequest? key, CancellationToken cancellation)
+    /// <param name="state">The state of the messages to delete; null for every state except leased.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
+    public Task<long?> PurgeAsync(string name, MessageState? state, KeyedRequest? key, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfEqual(state ?? default, MessageState.Leased);
-        var changes = new BacklogChanges(_find(name), _services, _moves);
+        LocalQueue queue = _queues.GetOrAdd(name);
         MessageState[] states = state is { } one ? [one] : [MessageState.Ready, MessageState.Delayed, MessageState.Dead];
-        return _services.Keyed.RunAsync(key?.Ending(), (record, _) => changes.PurgeAsync(states, record, cancellation), CountIn);
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
+            (record, _) => _bulkChanges.PurgeAsync(queue.Cache, states, record, cancellationToken),
+            CountIn
+        );
     }
 
-    /// <summary>Makes dead letters ready again, at their old places and as if they had never been delivered.</summary>
+    /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
     /// <param name="name">The queue.</param>
-    /// <param name="messageIds">Which of them; null for all.</param>
-    /// <param name="max">The most dead letters.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <param name="cancellation">Stops; what is back stays so.</param>
-    /// <returns>How many; null if there is no such queue.</returns>
-    /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
+    /// <param name="messageIds">The dead letters to redrive; null for all.</param>
+    /// <param name="max">The maximum number of messages to redrive.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    /// <inheritdoc cref="QueueRecipe.AckAsync" path="/exception"/>
     public Task<long?> RedriveAsync(
         string name,
         IReadOnlyList<string>? messageIds,
         long max,
         KeyedRequest? key,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
     {
-        var changes = new BacklogChanges(_find(name), _services, _moves);
-        return _services.Keyed.RunAsync(key, (record, _) => changes.RedriveAsync(messageIds, max, record, cancellation), CountIn);
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return _idempotency.RunAsync(
+            key,
+            (record, _) => _bulkChanges.RedriveAsync(queue.Cache, messageIds, max, record, cancellationToken),
+            CountIn
+        );
     }
 
-    /// <summary>Opens a stream of the messages that become dead letters; dispose it to stop.</summary>
-    /// <param name="name">The queue. There need not be one yet.</param>
-    /// <param name="lastEventId">The id of the last event of an earlier stream, to go on behind it if that is still known; null for none.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    /// <exception cref="TooManyWaitersException">This instance serves as many streams as it may.</exception>
-    public async Task<Subscription<QueueEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellation)
+    /// <summary>Subscribes to the dead letters of a queue. Dispose the subscription to stop.</summary>
+    /// <param name="name">The queue, which need not exist yet.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<QueueEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
     {
         ResourceName.ThrowIfInvalid(name);
-        string path = new QueueTree(_services.Options.Root, name, "").Pointer;
+        string path = new QueueTree(_options.Root, name, "").Pointer;
         return new Subscription<QueueEvent>(
-            _services,
-            await _services.Feeds.ListenAsync(path, () => new DeadLetterFeed(_services, name, path), cancellation).ConfigureAwait(false),
+            await _feeds.ListenAsync(path, () => new DeadLetterFeed(name, path), cancellationToken),
             async token => new QueueEvent(QueueEventType.Resync, name)
             {
-                State = await new QueueListing(_services).ReadAsync(name, token).ConfigureAwait(false)
-                    ?? new QueueState(name, new QueueSettings()),
+                State = await _queueListing.ReadAsync(name, token) ?? new QueueState(name, new QueueSettings()),
             },
             lastEventId
         );
     }
 
-    private static long? CountIn(Store.Idempotency.StoredOutcome outcome) =>
+    private static long? CountIn(Recipes.Store.Idempotency.StoredOutcome outcome) =>
         long.Parse(QueueOutcome.Parse(outcome.Json)[0], CultureInfo.InvariantCulture);
 }
 
-/// <summary>What became of the change of a message.</summary>
+/// <summary>The result of changing a message.</summary>
 public enum MessageChange
 {
-    /// <summary>It was made.</summary>
+    /// <summary>The change was applied.</summary>
     Done,
 
-    /// <summary>Nothing: there is no such message.</summary>
+    /// <summary>The message does not exist.</summary>
     NotFound,
 
-    /// <summary>Nothing: a consumer has the message.</summary>
+    /// <summary>The message is leased and was not changed.</summary>
     Leased,
 }

@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues.Storage;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
 /// <summary>A queue's settings.</summary>
 public sealed record QueueSettings
@@ -13,18 +13,19 @@ public sealed record QueueSettings
 
     private static readonly TimeSpan s_longestWindow = TimeSpan.FromHours(1);
 
-    /// <summary>The most messages, those that are leased or delayed included, dead letters not. Default 100,000, range 1 to 1,000,000.</summary>
+    /// <summary>
+    /// The maximum number of messages, including leased and delayed ones but not dead letters. Default 100,000, range 1 to 1,000,000.
+    /// </summary>
     public int MaxLength { get; init; } = 100_000;
 
     /// <summary>
-    /// How often a message is delivered before it becomes a dead letter. Default 16, range 0 to 1,000; 0 for as often as it takes. Low: a crashed consumer
-    /// costs messages. High: a message that no consumer can process keeps consumers busy for long.
+    /// The number of deliveries after which an unacknowledged message becomes a dead letter; 0 for no limit. Default 16, range 0 to 1,000.
     /// </summary>
     public int MaxDeliveries { get; init; } = 16;
 
     /// <summary>
-    /// How long a message stays hidden after its first delivery has failed, doubled after each further one. Default 0, at most 7 days. Short: what
-    /// a message waits for may not be back before it is a dead letter. Long: it is processed late.
+    /// How long a message stays hidden after its first failed delivery. The time doubles with each further failure. Default 0, at most 7
+    /// days.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan Backoff { get; init; }
@@ -32,30 +33,29 @@ public sealed record QueueSettings
     /// <summary>The longest time that <see cref="Backoff"/> grows to. Default 5 min, at most 7 days.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What a dead letter means for its group. Default: the group goes on.</summary>
+    /// <summary>Whether a dead letter blocks its message group. By default it does not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DeadLetterEffect OnDeadLetter { get; init; }
 
-    /// <summary>For how long a deduplication key keeps other messages out. Default: for the <see cref="DeduplicationWindow"/>.</summary>
+    /// <summary>How long a deduplication key rejects duplicates. Default: for the <see cref="DeduplicationWindow"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DeduplicationScope Deduplicate { get; init; }
 
     /// <summary>
-    /// How long a deduplication key is remembered. Default 5 min, range 1 s to 1 h. Short: a late repetition is enqueued again. Long: every
-    /// key costs some 200 bytes of ZooKeeper's memory for that time.
+    /// How long a deduplication key is remembered. Default 5 min, range 1 s to 1 h. Each key occupies a znode for that time.
     /// </summary>
     public TimeSpan DeduplicationWindow { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Tells these settings from all others: whoever has seen them knows what they change, also if there were others meanwhile.</summary>
+    /// <summary>A hash of the settings, which serves as their entity tag. Equal settings have the same version.</summary>
     internal long Version =>
         BinaryPrimitives.ReadInt64BigEndian(
             SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.QueueSettings))
         ) & long.MaxValue;
 
-    /// <summary>How long a message stays hidden after so many deliveries.</summary>
+    /// <summary>The backoff after the given number of failed deliveries.</summary>
     internal TimeSpan BackoffAfter(int deliveries)
     {
-        // After a thousand deliveries it would be infinite, and no pause at all not a number.
+        // Cap the exponent. Otherwise the factor could overflow to infinity, and zero times infinity is NaN.
         double pause = Backoff.TotalMilliseconds * Math.Pow(2, Math.Clamp(deliveries - 1, 0, 64));
         return pause < MaxBackoff.TotalMilliseconds ? TimeSpan.FromMilliseconds(pause) : MaxBackoff;
     }
@@ -75,25 +75,25 @@ public sealed record QueueSettings
             || DeduplicationWindow > s_longestWindow
         )
         {
-            throw new ArgumentOutOfRangeException(nameof(MaxLength), this, "A setting is out of its range.");
+            throw new ArgumentOutOfRangeException(nameof(MaxLength), this, "A queue setting is out of range.");
         }
     }
 }
 
-/// <summary>What a dead letter means for its group.</summary>
+/// <summary>How a dead letter affects its message group.</summary>
 public enum DeadLetterEffect
 {
     /// <summary>The next message of the group is delivered.</summary>
     Continue,
 
-    /// <summary>No message of the group is delivered until the dead letter is put back or removed.</summary>
+    /// <summary>No message of the group is delivered until the dead letter is redriven or deleted.</summary>
     Stop,
 }
 
-/// <summary>For how long a deduplication key keeps other messages out.</summary>
+/// <summary>How long a deduplication key rejects duplicates.</summary>
 public enum DeduplicationScope
 {
-    /// <summary>For a time that begins with the message.</summary>
+    /// <summary>For the deduplication window, counted from the enqueue.</summary>
     Window,
 
     /// <summary>As long as the message is in the queue, dead letters included.</summary>

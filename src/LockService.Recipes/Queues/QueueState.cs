@@ -1,55 +1,55 @@
-namespace LockService.Recipes;
+namespace LockService.Recipes.Queues;
 
-/// <summary>A queue as it was seen.</summary>
+/// <summary>The settings and message counts of a queue.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Settings">Its settings.</param>
 public sealed record QueueState(string Name, QueueSettings Settings)
 {
-    /// <summary>That of the settings, for a <see cref="StateCondition"/>. The same settings have the same version.</summary>
+    /// <summary>The version of the settings, for use in a <see cref="StateCondition"/>. Equal settings have the same version.</summary>
     public long Version => Settings.Version;
 
-    /// <summary>Whether nobody gets messages until the queue is resumed.</summary>
+    /// <summary>Whether deliveries are paused.</summary>
     public bool IsPaused { get; init; }
 
     /// <summary>Messages that can be leased.</summary>
     public long Ready { get; init; }
 
-    /// <summary>Messages whose delays are not over.</summary>
+    /// <summary>Messages whose delay has not elapsed.</summary>
     public long Delayed { get; init; }
 
-    /// <summary>Messages on lease.</summary>
+    /// <summary>Messages that are leased to a consumer.</summary>
     public long Leased { get; init; }
 
-    /// <summary>Messages that were delivered too often.</summary>
+    /// <summary>Messages that have reached their maximum number of deliveries.</summary>
     public long DeadLettered { get; init; }
 
-    /// <summary>How long ago the oldest message that is no dead letter was enqueued, by ZooKeeper's wall clock; null if there is none.</summary>
+    /// <summary>The age of the oldest message other than dead letters, on ZooKeeper's wall clock; null if there is none.</summary>
     public TimeSpan? OldestAge { get; init; }
 }
 
-/// <summary>What a message in a queue is.</summary>
+/// <summary>The state of a message.</summary>
 public enum MessageState
 {
-    /// <summary>Can be leased.</summary>
+    /// <summary>The message can be leased.</summary>
     Ready,
 
-    /// <summary>Its delay is not over.</summary>
+    /// <summary>The message is hidden until its delay elapses.</summary>
     Delayed,
 
-    /// <summary>On lease.</summary>
+    /// <summary>The message is leased to a consumer.</summary>
     Leased,
 
-    /// <summary>A dead letter.</summary>
+    /// <summary>The message has reached its maximum number of deliveries and is a dead letter.</summary>
     Dead,
 }
 
-/// <summary>A message as it was seen in a queue.</summary>
+/// <summary>A message as it appears in a listing.</summary>
 /// <param name="MessageId">Its id.</param>
-/// <param name="State">What it is.</param>
+/// <param name="State">The message's state.</param>
 /// <param name="Body">The body, UTF-8 JSON.</param>
-/// <param name="Priority">Its priority.</param>
+/// <param name="Priority">The priority, 0 to 9.</param>
 /// <param name="DeliveryCount">How often it was delivered.</param>
-/// <param name="EnqueuedAt">When it was enqueued, by a server's wall clock; for people to read.</param>
+/// <param name="EnqueuedAt">When the message was enqueued, on ZooKeeper's wall clock. Informational only.</param>
 public sealed record SeenMessage(
     string MessageId,
     MessageState State,
@@ -62,9 +62,12 @@ public sealed record SeenMessage(
     /// <summary>Its group; null if it has none.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>When its delay is over, by a server's wall clock; null if it is not delayed.</summary>
+    /// <summary>The time of the run that enqueued the message; null if no schedule did.</summary>
+    public DateTimeOffset? ScheduledAt { get; init; }
+
+    /// <summary>When the delay elapses, on ZooKeeper's wall clock; null if the message is not delayed.</summary>
     public DateTimeOffset? AvailableAt { get; init; }
 
-    /// <summary>Its last deliveries, at most 5, the latest one last.</summary>
+    /// <summary>The last five deliveries at most, oldest first.</summary>
     public IReadOnlyList<PastDelivery> Deliveries { get; init; } = [];
 }

@@ -1,110 +1,129 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using LockService.Recipes.Engine;
+using LockService.Recipes.Calendars;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Store.Commit;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.RateLimits;
 
-/// <summary>
-/// Rate limits as documents: text, numbers with spaces between them. Zeros at the end are left out, and most token buckets have four there. A sliding window has a <c>w</c> in
-/// front, and then its log: how long ago, and how much.
-/// </summary>
+/// <summary>The storage format of a <see cref="RateLimit"/>. It is compact text, because every take rewrites the znode.</summary>
+/// <remarks>
+/// The first line is <see cref="RateLimit.LastTakenAt"/>. Each further line is a meter:
+/// <code>
+/// &lt;type&gt; at keepUntil shiftMs limit windowMs &lt;rest&gt;
+///
+/// type                          rest
+/// b (token bucket)              burst level reservedDivisor reservedMax
+/// w, or a period like day@UTC   leftPeriodAt leftPeriodCost, then for each log entry: age cost
+/// </code>
+/// </remarks>
 internal static class RateLimitKind
 {
-    private const string Zero = " 0";
+    private const string Bucket = "b";
     private const string Window = "w";
 
-    /// <summary>How many integers a token bucket has at least: a burst is never 0.</summary>
-    private const int FewestOfBucket = 5;
+    /// <summary>The end of the year 9000 in Unix milliseconds. Calendar arithmetic throws for dates much later than that.</summary>
+    private const long MaxTime = 221_876_928_000_000;
 
-    /// <summary>How many numbers a sliding window has before its log.</summary>
-    private const int HeadOfWindow = 4;
-
-    internal static DocumentKind<RateLimitLevel?, TakeOutcome> Instance { get; } =
+    internal static DocumentKind<RateLimit?, TakeOutcome> Instance { get; } =
         new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome)
         {
-            IsOver = static (level, now, wall) => level!.IsFull(level.Figures.IsCalendar ? wall : now),
+            UpdateClass = QuotaClass.Existing,
+            IsObsolete = static (limit, shared, wall) => limit!.IsExpired(new RateLimitTime(shared, wall)),
         };
 
-    private static RateLimitLevel? Read(ReadOnlyMemory<byte> data)
+    private static RateLimit? Read(ReadOnlyMemory<byte> data)
     {
-        string[] parts = Encoding.ASCII.GetString(data.Span).Split(' ');
-        if (parts[0] != Window)
-        {
-            var numbers = new long[10];
-            return parts.Length >= FewestOfBucket && parts.Length <= numbers.Length && TryNumbers(parts, numbers)
-                ? new TokenBucket(numbers[0], numbers[1], new RateLimitFigures(numbers[2], numbers[3], numbers[4], null))
-                {
-                    Above = numbers[5],
-                    SkippedMs = numbers[6],
-                    Waiting = new WaitingCosts(numbers[7], numbers[8]),
-                    Larger = numbers[9],
-                }
-                : null;
-        }
-
-        CalendarPeriod? period = parts.Length > 1 ? CalendarPeriod.Parse(parts[1]) : null;
-        var rest = new long[Math.Max(parts.Length - (period is null ? 1 : 2), HeadOfWindow)];
-        if (!TryNumbers(parts.AsSpan(period is null ? 1 : 2), rest) || rest.Length % 2 > 0)
+        string[] lines = Encoding.ASCII.GetString(data.Span).Split('\n');
+        if (lines.Length < 2 || !long.TryParse(lines[0], NumberStyles.None, CultureInfo.InvariantCulture, out long lastTakenAt))
         {
             return null;
         }
 
-        ImmutableArray<Taking>.Builder takings = ImmutableArray.CreateBuilder<Taking>((rest.Length - HeadOfWindow) / 2);
-        for (int i = HeadOfWindow; i < rest.Length; i += 2)
+        ImmutableArray<RateMeter> meters = [.. lines.Skip(1).Select(ReadMeter).OfType<RateMeter>()];
+        return meters.Length == lines.Length - 1 ? new RateLimit(lastTakenAt, meters) : null;
+    }
+
+    private static RateMeter? ReadMeter(string line)
+    {
+        string[] words = line.Split(' ');
+        CalendarPeriod? period = CalendarPeriod.Parse(words[0]);
+        if (
+            ParseNumbers(words[1..])
+            is not [>= 0 and < MaxTime and var at, var keepUntil, var shiftMs, > 0 and var limit, var windowMs, .. var rest]
+        )
         {
-            takings.Add(new Taking(rest[0] - rest[i], rest[i + 1]));
+            return null;
         }
 
-        return new SlidingWindow(rest[0], new RateLimitFigures(rest[1], rest[2], null, period), takings.MoveToImmutable())
+        if (words[0] == Bucket && windowMs > 0 && rest is [> 0 and var burst, var level, var divisor, var max])
         {
-            SkippedMs = rest[3],
+            return new TokenBucket(level, at, new RateLimitPolicy(limit, windowMs, burst, null))
+            {
+                KeepUntil = keepUntil,
+                ShiftMs = shiftMs,
+                Reserved = new ReservedCosts(divisor, max),
+            };
+        }
+
+        bool isWindow = period is not null || (words[0] == Window && windowMs > 0);
+        if (!isWindow || rest is not [var leftAt, var leftCost, .. var pairs] || pairs.Length % 2 != 0)
+        {
+            return null;
+        }
+
+        ImmutableArray<LogEntry> log = [.. pairs.Chunk(2).Select(pair => new LogEntry(at - pair[0], pair[1]))];
+        if (log.Any(entry => entry.At is <= -MaxTime or >= MaxTime))
+        {
+            return null;
+        }
+
+        return new SlidingWindow(at, new RateLimitPolicy(limit, windowMs, null, period), log)
+        {
+            KeepUntil = keepUntil,
+            ShiftMs = shiftMs,
+            LeftPeriod = new LogEntry(leftAt, leftCost),
         };
     }
 
-    private static bool TryNumbers(ReadOnlySpan<string> parts, Span<long> numbers)
+    private static long[]? ParseNumbers(string[] words)
     {
-        for (int i = 0; i < parts.Length; i++)
+        var numbers = new long[words.Length];
+        for (int i = 0; i < words.Length; i++)
         {
-            if (!long.TryParse(parts[i], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out numbers[i]))
+            if (!long.TryParse(words[i], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out numbers[i]))
             {
-                return false;
+                return null;
             }
         }
 
-        return true;
+        return numbers;
     }
 
-    private static ReadOnlyMemory<byte> Write(RateLimitLevel? level)
+    private static ReadOnlyMemory<byte> Write(RateLimit? limit)
     {
-        RateLimitFigures figures = level!.Figures;
-        if (level is SlidingWindow window)
+        CultureInfo invariant = CultureInfo.InvariantCulture;
+        var text = new StringBuilder(limit!.LastTakenAt.ToString(invariant));
+        foreach (RateMeter meter in limit.Meters)
         {
-            var log = new StringBuilder(Window);
-            if (figures.Period is { } period)
+            RateLimitPolicy policy = meter.Policy;
+            string type = meter is TokenBucket ? Bucket : policy.Period?.ToString() ?? Window;
+            text.Append(invariant, $"\n{type} {meter.At} {meter.KeepUntil} {meter.ShiftMs} {policy.Limit} {policy.WindowMs}");
+            if (meter is TokenBucket bucket)
             {
-                log.Append(' ').Append(period);
+                text.Append(invariant, $" {policy.Burst} {bucket.Level} {bucket.Reserved.Divisor} {bucket.Reserved.Max}");
             }
-
-            log.Append(CultureInfo.InvariantCulture, $" {window.At} {figures.Limit} {figures.WindowMs} {window.SkippedMs}");
-            foreach (Taking one in window.Takings)
+            else if (meter is SlidingWindow window)
             {
-                log.Append(CultureInfo.InvariantCulture, $" {window.At - one.At} {one.Cost}");
+                text.Append(invariant, $" {window.LeftPeriod.At} {window.LeftPeriod.Cost}");
+                foreach (LogEntry entry in window.Log)
+                {
+                    text.Append(invariant, $" {window.At - entry.At} {entry.Cost}");
+                }
             }
-
-            return Encoding.ASCII.GetBytes(log.ToString());
         }
 
-        var bucket = (TokenBucket)level;
-        string text = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{bucket.Level} {bucket.At} {figures.Limit} {figures.WindowMs} {figures.Burst} {bucket.Above} {bucket.SkippedMs} {bucket.Waiting.Unit} {bucket.Waiting.Most} {bucket.Larger}"
-        );
-        while (text.EndsWith(Zero, StringComparison.Ordinal))
-        {
-            text = text[..^Zero.Length];
-        }
-
-        return Encoding.ASCII.GetBytes(text);
+        return Encoding.ASCII.GetBytes(text.ToString());
     }
 }

@@ -1,174 +1,225 @@
 using System.Collections.Immutable;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.RateLimits;
 
-/// <summary>
-/// A limit that no window ever exceeds, wherever it begins: a sliding window log. It says when something was taken, in order, and that of those who wait with the time at which
-/// they have it. So whoever comes next is behind them.
-/// </summary>
+/// <summary>A sliding window log: no window grants more than the limit, wherever the window starts.</summary>
 /// <remarks>
-/// The log stays short as in Figma's rate limiter of 2017, which counts parts of the window: beyond <see cref="MaxTakings"/> entries, those of the same 32nd of the window become
-/// one, which counts from the last of them. So it errs on the strict side: what was taken may count for a 32nd longer, and 32 of 33 parts of the limit can always be had.
-/// A period of the calendar is a window that ends for all at the same time. It has one entry.
+/// <para>
+/// The log lists when tokens were taken. A reservation is an entry in the future. To bound the log, entries within the same 32nd of the
+/// window are merged once there are more than 32, as in Figma's sliding window counters ("An alternative approach to rate limiting", 2017).
+/// A merged entry has the latest of their times, so tokens may count for up to a 32nd of the window too long, but never too briefly.
+/// </para>
+/// <para>A calendar period uses the same log with one entry per period, dated at the start of the period.</para>
 /// </remarks>
-/// <param name="At">When it was as it is here.</param>
-/// <param name="Figures">Those of the last request.</param>
-/// <param name="Takings">The log.</param>
-internal sealed record SlidingWindow(long At, RateLimitFigures Figures, ImmutableArray<Taking> Takings) : RateLimitLevel(At, Figures)
+/// <param name="At">The time that the meter describes, on the policy's clock.</param>
+/// <param name="Policy">The policy, which has no burst.</param>
+/// <param name="Log">The entries that still count, oldest first.</param>
+internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableArray<LogEntry> Log) : RateMeter(At, Policy)
 {
-    private const int MaxTakings = 32;
+    private const int MaxEntries = 32;
 
-    /// <summary>With those who wait. Under figures that change each of them may have their turn at another time.</summary>
-    private const int MaxWithWaiting = 4 * MaxTakings;
+    /// <summary>Beyond this, reservations are merged too, and can no longer be cancelled individually.</summary>
+    private const int MaxEntriesWithReservations = 4 * MaxEntries;
 
-    internal override long Remaining => IsWaitedFor ? 0 : Math.Max(0, Figures.Limit - Used);
+    /// <summary>
+    /// The entry of the calendar period that the wall clock left last. It counts again if the clock returns to that period.
+    /// </summary>
+    internal LogEntry LeftPeriod { get; init; }
 
-    internal override long ResetMs => Takings.IsEmpty ? 0 : Figures.Lapse(Takings[^1].At) - At;
+    internal override long Remaining => HasReservations ? 0 : Math.Max(0, Policy.Limit - Used);
 
-    internal override bool IsWaitedFor => !Takings.IsEmpty && Takings[^1].At > At;
+    internal override long Used => Sum(Log.AsSpan());
 
-    protected override long Used => Sum(Takings.AsSpan());
+    internal override long ResetMs => Log.IsEmpty ? 0 : Policy.ExpiryOf(Log[^1].At) - At;
 
-    internal override RateLimitLevel Later(long now, RateLimitFigures figures)
+    internal override bool HasReservations => !Log.IsEmpty && Log[^1].At > At;
+
+    internal override RateMeter AdvanceTo(long now)
     {
         long time = Math.Max(At, now);
-        int over = 0;
-        while (over < Takings.Length && figures.Lapse(Takings[over].At) <= time)
+        int expired = 0;
+        while (expired < Log.Length && Policy.ExpiryOf(Log[expired].At) <= time)
         {
-            over++;
+            expired++;
         }
 
+        SlidingWindow advanced = this with { At = time, Log = expired == 0 ? Log : Log[expired..] };
+        if (Policy.Period is not { } period || time < period.EndOf(At))
+        {
+            return advanced;
+        }
+
+        advanced = advanced with { LeftPeriod = expired > 0 ? Log[expired - 1] : default };
+        return LeftPeriod.Cost > 0 && LeftPeriod.At == period.StartOf(time) ? advanced.Charge(LeftPeriod.Cost) : advanced;
+    }
+
+    /// <summary>
+    /// Moves a calendar meter back after the wall clock has stepped back. Without this it would be stuck in a future period.
+    /// </summary>
+    /// <param name="now">The wall clock, which is before <see cref="RateMeter.At"/>.</param>
+    /// <param name="lastTakenAt">When the last take happened, according to the corrected clock.</param>
+    internal SlidingWindow RewindTo(long now, long lastTakenAt)
+    {
+        long start = EntryTime(now);
+        long leftStart = EntryTime(At);
+        if (start == leftStart)
+        {
+            return this with { At = now };
+        }
+
+        long cost = (LeftPeriod.At == start ? LeftPeriod.Cost : 0) + (lastTakenAt >= start ? Used : 0);
         return this with
         {
-            At = time,
-            Figures = figures,
-            Takings = over == 0 ? Takings : Takings[over..],
+            At = now,
+            Log = cost > 0 ? [new LogEntry(start, cost)] : [],
+            LeftPeriod = Log.FirstOrDefault(entry => entry.At == leftStart),
         };
     }
+
+    internal override RateMeter WithPolicy(RateLimitPolicy policy) => this with { Policy = policy };
 
     internal override long WaitFor(long cost)
     {
-        long due = Takings.IsEmpty ? At : Math.Max(At, Takings[^1].At);
-        return Math.Max(due, WhenRoom(Takings.AsSpan(), Figures.Limit - cost)) - At;
+        long lastDue = Log.IsEmpty ? At : Math.Max(At, Log[^1].At);
+        return Math.Max(lastDue, WhenAtMost(Log.AsSpan(), Policy.Limit - cost)) - At;
     }
 
-    internal override RateLimitLevel After(long cost)
-    {
-        long at = Entry(At + WaitFor(cost));
-        ImmutableArray<Taking> takings =
-            !Takings.IsEmpty && Takings[^1].At == at
-                ? Takings.SetItem(Takings.Length - 1, new Taking(at, Takings[^1].Cost + cost))
-                : Takings.Add(new Taking(at, cost));
-        return this with { Takings = takings.Length > MaxTakings ? Shortened(takings) : takings };
-    }
+    internal override RateMeter Take(long cost) => Add(new LogEntry(EntryTime(At + WaitFor(cost)), cost));
 
-    internal override RateLimitLevel GivenBack(long cost)
+    internal override RateMeter Charge(long cost) => Add(new LogEntry(EntryTime(At), cost));
+
+    internal override RateMeter Refund(long cost)
     {
-        Taking[] granted = [.. Takings.TakeWhile(one => one.At <= At)];
-        ReadOnlySpan<Taking> waiting = Takings.AsSpan()[granted.Length..];
+        LogEntry[] granted = [.. Log.TakeWhile(entry => entry.At <= At)];
+        LogEntry[] reserved = [.. Log.Skip(granted.Length)];
         if (granted.Length == 0)
         {
-            // So many wait that nobody knows any more when the first of them has their turn. That is in less than a window, which is all that they could gain.
+            // Compaction has merged the granted entries into the first reservation. The waiters lose less than one window.
             return this;
         }
 
-        // What was taken first goes first: it would be there again soonest, and nobody knows which of it was not used.
+        // It is unknown which tokens went unused. Removing the oldest errs on the strict side, because they would expire first anyway.
         for (int i = 0; i < granted.Length; i++)
         {
-            long back = Math.Min(cost, granted[i].Cost);
-            (granted[i], cost) = (granted[i] with { Cost = granted[i].Cost - back }, cost - back);
+            long refunded = Math.Min(cost, granted[i].Cost);
+            granted[i] = granted[i] with { Cost = granted[i].Cost - refunded };
+            cost -= refunded;
         }
 
-        granted = [.. granted.Where(one => one.Cost > 0)];
-        long sooner = waiting.IsEmpty ? 0 : long.MaxValue;
-        for (int i = 0; i < waiting.Length; i++)
-        {
-            long due = waiting[i].At;
-            long beside = 0;
-            for (int j = i; j >= 0 && Figures.Lapse(waiting[j].At) > due; j--)
-            {
-                beside += waiting[j].Cost;
-            }
-
-            sooner = Math.Min(sooner, due - WhenRoom(granted, Figures.Limit - beside));
-        }
-
-        sooner = Math.Max(0, sooner);
+        granted = [.. granted.Where(entry => entry.Cost > 0)];
+        long shift = MaxShift(granted, reserved);
         return this with
         {
-            Takings = [.. granted, .. waiting.ToArray().Select(one => one with { At = Entry(one.At - sooner) })],
-            SkippedMs = SkippedMs + sooner,
+            Log = [.. granted, .. reserved.Select(entry => entry with { At = EntryTime(entry.At - shift) })],
+            ShiftMs = ShiftMs + shift,
         };
     }
 
-    internal override RateLimitLevel? LeftBy(long cost, long due)
+    internal override RateMeter? CancelReservation(long cost, long due)
     {
-        // If so many wait that it has become one with others, it counts all the same.
-        int index = Takings.IndexOf(Takings.FirstOrDefault(one => one.At == due && one.Cost >= cost));
-        return index < 0
-            ? null
-            : this with
+        for (int i = 0; i < Log.Length; i++)
+        {
+            if (Log[i].At == due && Log[i].Cost >= cost)
             {
-                Takings =
-                    Takings[index].Cost == cost
-                        ? Takings.RemoveAt(index)
-                        : Takings.SetItem(index, new Taking(due, Takings[index].Cost - cost)),
-            };
+                return this with { Log = Log[i].Cost == cost ? Log.RemoveAt(i) : Log.SetItem(i, new LogEntry(due, Log[i].Cost - cost)) };
+            }
+        }
+
+        // The reservation was merged with others, and keeps counting.
+        return null;
     }
 
-    /// <summary>With which time something is in the log that a caller has at some moment.</summary>
-    private long Entry(long due) => Figures.Period?.StartOf(due) ?? due;
-
-    private static long Sum(ReadOnlySpan<Taking> takings)
+    private static long Sum(ReadOnlySpan<LogEntry> entries)
     {
         long sum = 0;
-        foreach (Taking one in takings)
+        foreach (LogEntry entry in entries)
         {
-            sum += one.Cost;
+            sum += entry.Cost;
         }
 
         return sum;
     }
 
-    /// <summary>From when on no more than so much of it counts.</summary>
-    private long WhenRoom(ReadOnlySpan<Taking> takings, long most)
+    /// <summary>The time under which tokens granted at a time are logged.</summary>
+    private long EntryTime(long grantedAt) => Policy.Period?.StartOf(grantedAt) ?? grantedAt;
+
+    private SlidingWindow Add(LogEntry entry)
+    {
+        int index = Log.Length;
+        while (index > 0 && Log[index - 1].At > entry.At)
+        {
+            index--;
+        }
+
+        ImmutableArray<LogEntry> log =
+            index > 0 && Log[index - 1].At == entry.At
+                ? Log.SetItem(index - 1, entry with { Cost = Log[index - 1].Cost + entry.Cost })
+                : Log.Insert(index, entry);
+        return this with { Log = log.Length > MaxEntries ? Compact(log) : log };
+    }
+
+    /// <summary>
+    /// The earliest time, not before <see cref="RateMeter.At"/>, at which at most this many of the entries' tokens count.
+    /// </summary>
+    private long WhenAtMost(ReadOnlySpan<LogEntry> entries, long tokens)
     {
         long time = At;
-        long sum = Sum(takings);
-        for (int i = 0; i < takings.Length && sum > most; i++)
+        long sum = Sum(entries);
+        for (int i = 0; i < entries.Length && sum > tokens; i++)
         {
-            sum -= takings[i].Cost;
-            time = Math.Max(time, Figures.Lapse(takings[i].At));
+            sum -= entries[i].Cost;
+            time = Math.Max(time, Policy.ExpiryOf(entries[i].At));
         }
 
         return time;
     }
 
-    private ImmutableArray<Taking> Shortened(ImmutableArray<Taking> takings)
+    /// <summary>How far all reservations can move forward together before one of them would exceed the limit.</summary>
+    private long MaxShift(LogEntry[] granted, LogEntry[] reserved)
     {
-        long part = Math.Max(1, Figures.WindowMs / MaxTakings);
-        var kept = new List<Taking>(takings.Length);
-        foreach (Taking one in takings)
+        long shift = reserved.Length == 0 ? 0 : long.MaxValue;
+        for (int i = 0; i < reserved.Length; i++)
         {
-            // Whoever comes next has their turn after the last one, when the first ones do not count any more. They would again if the last one left.
-            bool isFirst = Figures.Lapse(one.At) <= takings[^1].At;
-            // Those who wait have their turns when earlier entries lapse, so that they add few, and each is known by its time.
-            bool isSummed = one.At <= At || takings.Length > MaxWithWaiting;
-            if (kept.Count > 0 && (isFirst || (isSummed && kept[^1].At / part == one.At / part)))
+            long due = reserved[i].At;
+            long reservedInWindow = 0;
+            for (int j = i; j >= 0 && Policy.ExpiryOf(reserved[j].At) > due; j--)
             {
-                kept[^1] = new Taking(one.At, kept[^1].Cost + one.Cost);
+                reservedInWindow += reserved[j].Cost;
+            }
+
+            shift = Math.Min(shift, due - WhenAtMost(granted, Policy.Limit - reservedInWindow));
+        }
+
+        return Math.Max(0, shift);
+    }
+
+    private ImmutableArray<LogEntry> Compact(ImmutableArray<LogEntry> log)
+    {
+        long sliceMs = Math.Max(1, Policy.WindowMs / MaxEntries);
+        var compacted = new List<LogEntry>(log.Length);
+        foreach (LogEntry entry in log)
+        {
+            // An entry that expires before the last reservation is due cannot delay a new request. It is merged rather than dropped,
+            // because it matters again if that reservation is cancelled.
+            bool expiresBeforeLast = Policy.ExpiryOf(entry.At) <= log[^1].At;
+
+            // Reservations stay separate as long as possible, so that CancelReservation can find them by their time.
+            bool mayMerge = entry.At <= At || log.Length > MaxEntriesWithReservations;
+            if (compacted.Count > 0 && (expiresBeforeLast || (mayMerge && compacted[^1].At / sliceMs == entry.At / sliceMs)))
+            {
+                compacted[^1] = new LogEntry(entry.At, compacted[^1].Cost + entry.Cost);
             }
             else
             {
-                kept.Add(one);
+                compacted.Add(entry);
             }
         }
 
-        return [.. kept];
+        return [.. compacted];
     }
 }
 
-/// <summary>What was taken at some moment.</summary>
-/// <param name="At">The moment; of a period of the calendar its beginning.</param>
-/// <param name="Cost">So much.</param>
-internal readonly record struct Taking(long At, long Cost);
+/// <summary>An entry in the log of a <see cref="SlidingWindow"/>.</summary>
+/// <param name="At">When the tokens were or will be granted; for a calendar period, its start.</param>
+/// <param name="Cost">The number of tokens.</param>
+internal readonly record struct LogEntry(long At, long Cost);

@@ -1,40 +1,48 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Calendars;
+using LockService.Recipes.Engine.Documents;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.RateLimits;
 
-/// <summary>What is to be taken from a limit, and how much that lets through. The figures of the request count; what was taken stays when they change.</summary>
+/// <summary>
+/// How many tokens to take from a rate limit, and the limit to check against. Other parameters never erase earlier takes.
+/// </summary>
 public sealed record TakeOptions
 {
-    /// <summary>The largest <see cref="Limit"/> and <see cref="Burst"/>.</summary>
+    /// <summary>The maximum of <see cref="Limit"/> and <see cref="Burst"/>.</summary>
     public const long MaxLimit = 1_000_000_000;
 
-    /// <summary>The shortest <see cref="Window"/>.</summary>
+    /// <summary>The minimum of <see cref="Window"/>.</summary>
     public static readonly TimeSpan ShortestWindow = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest <see cref="Window"/>.</summary>
+    /// <summary>The maximum of <see cref="Window"/>.</summary>
     public static readonly TimeSpan LongestWindow = TimeSpan.FromDays(31);
 
-    /// <summary>How much to take. Default 1, range 0, which only looks, to <see cref="Burst"/>, or <see cref="Limit"/> without that.</summary>
+    /// <summary>
+    /// The tokens to take; 0 only reads the state. Default 1, range 0 to <see cref="Burst"/>, or else <see cref="Limit"/>.
+    /// </summary>
     public long Cost { get; init; } = 1;
 
-    /// <summary>How much may be taken in each window. Range 1 to <see cref="MaxLimit"/>.</summary>
+    /// <summary>The tokens per window or period. Range 1 to <see cref="MaxLimit"/>.</summary>
     public required long Limit { get; init; }
 
-    /// <summary>The window. Range <see cref="ShortestWindow"/> to <see cref="LongestWindow"/>. Default zero, which is for limits with a <see cref="Period"/>.</summary>
+    /// <summary>
+    /// The length of the window. Range <see cref="ShortestWindow"/> to <see cref="LongestWindow"/>. Default zero, which requires a
+    /// <see cref="Period"/>.
+    /// </summary>
     public TimeSpan Window { get; init; }
 
-    /// <summary>The period of the calendar that is the window. Default null: <see cref="Window"/> counts.</summary>
+    /// <summary>The calendar period to use instead of a window. Default: none.</summary>
     public CalendarPeriod? Period { get; init; }
 
     /// <summary>
-    /// The most that can be taken at once after a pause, if the limit is to refill steadily. Range 1 to <see cref="MaxLimit"/>. Default null: no window has more than the limit.
+    /// Makes the limit a token bucket of this capacity. Range 1 to <see cref="MaxLimit"/>. Default null, for a sliding window.
     /// </summary>
     public long? Burst { get; init; }
 
-    /// <summary>How long to wait if there is not enough. Default zero, range 0 to 10 min.</summary>
+    /// <summary>How long to wait if too few tokens are available. Default zero, range 0 to 10 min.</summary>
     public TimeSpan Wait { get; init; }
 
-    internal RateLimitFigures Figures => new(Limit, (long)Window.TotalMilliseconds, Burst, Period);
+    internal RateLimitPolicy Policy => new(Limit, (long)Window.TotalMilliseconds, Burst, Period);
 
     internal void ThrowIfInvalid()
     {
@@ -51,7 +59,7 @@ public sealed record TakeOptions
         }
         else if (Burst is not null || Window != TimeSpan.Zero)
         {
-            throw new ArgumentException("A period has neither a window nor a burst.");
+            throw new ArgumentException("A calendar period cannot be combined with a window or a burst.");
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero);
@@ -60,16 +68,24 @@ public sealed record TakeOptions
 
     internal bool Allows(TakeOutcome outcome) => Cost == 0 || outcome.WaitMs <= Wait.TotalMilliseconds;
 
-    internal Applied<RateLimitLevel?, TakeOutcome> ApplyTo(RateLimitLevel? level, long now)
+    /// <summary>Decides the take. It is effective if tokens were taken or reserved.</summary>
+    internal Decision<RateLimit?, TakeOutcome> ApplyTo(RateLimit? limit, RateLimitTime time)
     {
-        var before = RateLimitLevel.Of(level, now, Figures);
-        long wait = before.WaitFor(Cost);
-        bool isTaken = Cost > 0 && wait <= Wait.TotalMilliseconds;
-        RateLimitLevel left = isTaken ? before.After(Cost) : before;
-        return new(isTaken, left, new TakeOutcome(left.Remaining, wait, left.ResetMs, left.At + wait, left.SkippedMs));
+        RateMeter meter = RateLimit.MeterFor(limit, Policy, time);
+        long waitMs = meter.WaitFor(Cost);
+        bool isTaken = Cost > 0 && waitMs <= Wait.TotalMilliseconds;
+        if (isTaken)
+        {
+            meter = meter.Take(Cost);
+            limit = RateLimit.AfterTake(limit, meter, Cost, time);
+        }
+
+        return new(isTaken, limit, new TakeOutcome(meter.Remaining, waitMs, meter.ResetMs, meter.At + waitMs, meter.ShiftMs));
     }
 
-    /// <summary>The limit as if nothing had been taken, for a caller who has left while they waited.</summary>
-    internal Applied<RateLimitLevel?, TakeOutcome> Undo(RateLimitLevel? level, TakeOutcome taken) =>
-        level?.LeftBy(Cost, taken.DueAtIn(level)) is { } left ? new(true, left, default) : default;
+    /// <summary>Cancels the reservation of a waiter that has left, if possible. The meters of other policies stay charged.</summary>
+    internal Decision<RateLimit?, TakeOutcome> Undo(RateLimit? limit, TakeOutcome taken) =>
+        limit?.Find(Policy) is { } meter && meter.CancelReservation(Cost, taken.DueAtIn(meter)) is { } cancelled
+            ? new(true, limit with { Meters = limit.Meters.Replace(meter, cancelled) }, default)
+            : default;
 }

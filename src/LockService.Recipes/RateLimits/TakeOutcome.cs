@@ -1,29 +1,45 @@
 using System.Text.Json.Serialization;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.RateLimits;
 
-/// <summary>What a request to take tells.</summary>
-/// <param name="Remaining">What could be taken at once after it.</param>
-/// <param name="WaitMs">How long its caller has to wait; if it was refused, how long it would have had to.</param>
-/// <param name="ResetMs">When the limit is full again.</param>
-/// <param name="DueAt">When the waiting is over, by the shared clock.</param>
-/// <param name="SkippedMs">By how much all waits for the limit had been shortened by then: see <see cref="RateLimitLevel.SkippedMs"/>.</param>
+/// <summary>The decision on one take. It is stored with an idempotency key, so that a retry waits for the same reservation.</summary>
+/// <param name="Remaining">The tokens that could be taken without waiting after this take.</param>
+/// <param name="WaitMs">How long the caller must wait; for a rejected take, how long it would have had to wait.</param>
+/// <param name="ResetMs">The time from the decision until no token counts any more.</param>
+/// <param name="DueAt">When the wait ends, on the policy's clock.</param>
+/// <param name="ShiftMs">The meter's <see cref="RateMeter.ShiftMs"/> at the decision.</param>
 [method: JsonConstructor]
-internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long ResetMs, long DueAt, long SkippedMs)
+internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long ResetMs, long DueAt, long ShiftMs)
 {
-    /// <summary>How long it takes from now on until the limit is full again.</summary>
+    /// <summary><see cref="ResetMs"/>, reduced by the time that has passed since the decision.</summary>
     internal long ResetMsFrom(long now) => Math.Max(0, ResetMs - Math.Max(0, now - (DueAt - WaitMs)));
 
-    /// <summary>When the waiting is over if the limit has become this one.</summary>
-    internal long DueAtIn(RateLimitLevel level) => DueAt - Math.Max(0, level.SkippedMs - SkippedMs);
+    /// <summary>When the wait ends, given a later state of the meter.</summary>
+    internal long DueAtIn(RateMeter meter) => DueAt - Math.Max(0, meter.ShiftMs - ShiftMs);
 
-    /// <summary>What is told if the limit has become this one.</summary>
-    /// <param name="level">Null if it was full meanwhile, so that the caller had their turn, and is forgotten.</param>
-    /// <param name="now">By the shared clock.</param>
-    internal TakeOutcome In(RateLimitLevel? level, long now) =>
-        level is null ? this with { DueAt = Math.Min(DueAt, now) }
-        : level.SkippedMs <= SkippedMs ? this
-        : this with { Remaining = level.Later(now, level.Figures).Remaining, DueAt = DueAtIn(level), SkippedMs = level.SkippedMs };
+    /// <summary>Applies the refunds that have happened since the decision.</summary>
+    /// <param name="limit">The current state; null if the limit was deleted, which happens only when no reservation is left.</param>
+    /// <param name="policy">The policy of the take.</param>
+    /// <param name="time">The present.</param>
+    internal TakeOutcome Refresh(RateLimit? limit, RateLimitPolicy policy, RateLimitTime time)
+    {
+        if (limit is null)
+        {
+            return this with { DueAt = Math.Min(DueAt, time.For(policy)) };
+        }
+
+        if (limit.Find(policy) is not { } meter || meter.ShiftMs <= ShiftMs)
+        {
+            return this;
+        }
+
+        return this with
+        {
+            Remaining = RateLimit.MeterFor(limit, policy, time).Remaining,
+            DueAt = DueAtIn(meter),
+            ShiftMs = meter.ShiftMs,
+        };
+    }
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

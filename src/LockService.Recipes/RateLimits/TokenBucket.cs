@@ -1,111 +1,101 @@
 using System.Numerics;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.RateLimits;
 
-/// <summary>A limit that refills steadily, up to its burst. So any window has at most the limit and the burst.</summary>
-/// <param name="Level">What is left, in millionths. Below zero if callers that wait have taken what is still to come.</param>
-/// <param name="At">When it was so much.</param>
-/// <param name="Figures">Those of the last request.</param>
-internal sealed record TokenBucket(long Level, long At, RateLimitFigures Figures) : RateLimitLevel(At, Figures)
+/// <summary>A token bucket: it refills at a steady rate up to its burst, so any window grants at most the limit plus the burst.</summary>
+/// <remarks>Waiters reserve tokens by taking the level below zero, as in Go's <c>golang.org/x/time/rate</c>.</remarks>
+/// <param name="Level">The tokens in the bucket, multiplied by <see cref="Scale"/>. Negative while there are reservations.</param>
+/// <param name="At">The shared time of this level.</param>
+/// <param name="Policy">The policy, which has a burst.</param>
+internal sealed record TokenBucket(long Level, long At, RateLimitPolicy Policy) : RateMeter(At, Policy)
 {
-    /// <summary>Levels are counted in millionths, so that what comes in a millisecond is not rounded away.</summary>
-    internal const long Fraction = 1_000_000;
+    /// <summary>Levels are in millionths of a token, so that the refill of one millisecond is not rounded away.</summary>
+    internal const long Scale = 1_000_000;
 
-    /// <summary>By how much rounding may move <see cref="DueAt"/> while time passes.</summary>
+    /// <summary>How far rounding can move <see cref="LastDueAt"/> as time passes.</summary>
     private const long RoundingMs = 1;
 
-    /// <summary>Ten years: nobody waits for what takes longer.</summary>
-    private const long LongestMs = 315_360_000_000;
+    /// <summary>Computed times are capped at ten years to prevent overflow.</summary>
+    private const long MaxTimeMs = 315_360_000_000;
 
-    /// <summary>What was left above the burst of the last request. It is there again for requests with a larger one.</summary>
-    internal long Above { get; init; }
+    /// <summary>A summary of the costs of the current reservations.</summary>
+    internal ReservedCosts Reserved { get; init; }
 
-    /// <summary>By how much the largest burst so far is above that of the last request. Beyond that a burst is a raised limit, and its caller has the difference at once.</summary>
-    internal long Larger { get; init; }
+    internal override long Remaining => Math.Max(0, Level) / Scale;
 
-    /// <summary>What is known of those who wait.</summary>
-    internal WaitingCosts Waiting { get; init; }
+    internal override long Used => (FullLevel - Level + Scale - 1) / Scale;
 
-    internal override long Remaining => Math.Max(0, Level) / Fraction;
+    internal override long ResetMs => TimeToRefill(FullLevel - Level);
 
-    internal override long ResetMs => TimeFor(Full - Level);
+    internal override bool HasReservations => Reserved.Divisor > 0;
 
-    internal override bool IsWaitedFor => Waiting.Unit > 0;
+    private long FullLevel => Policy.Capacity * Scale;
 
-    protected override long Used => (Full - Level + Fraction - 1) / Fraction;
+    /// <summary>When the last reservation is due.</summary>
+    private long LastDueAt => At + TimeToRefill(-Level);
 
-    /// <summary>The level of a full limit.</summary>
-    private long Full => Figures.Most * Fraction;
-
-    /// <summary>When the last one who waits has what they took.</summary>
-    private long DueAt => At + TimeFor(-Level);
-
-    internal override RateLimitLevel Later(long now, RateLimitFigures figures)
+    internal override RateMeter AdvanceTo(long now)
     {
         long time = Math.Max(At, now);
-        long full = figures.Most * Fraction;
-        long largest = Figures.Most + Larger;
-        // Whoever waits was there before those who ask under a raised limit.
-        long raised = Level < 0 ? 0 : Math.Max(0, figures.Most - largest);
-        long back = Math.Clamp(full - Full, 0, Above);
-        Int128 come = (Int128)(time - At) * figures.Limit * Fraction / figures.WindowMs;
-        long all = (long)Int128.Min(Level + back + (raised * Fraction) + come, Math.Max(full, Full));
-        long level = Math.Min(all, full);
-        return this with
-        {
-            Level = level,
-            At = time,
-            Figures = figures,
-            Above = Above - back + all - level,
-            Larger = Math.Max(0, largest + raised - figures.Most),
-            Waiting = level < 0 ? Waiting : default,
-        };
+        Int128 refill = (Int128)(time - At) * Policy.Limit * Scale / Policy.WindowMs;
+        long level = (long)Int128.Min(Level + refill, FullLevel);
+        return this with { Level = level, At = time, Reserved = level < 0 ? Reserved : default };
     }
 
-    internal override long WaitFor(long cost) => TimeFor((cost * Fraction) - Level);
-
-    internal override RateLimitLevel After(long cost)
+    /// <summary>A larger burst adds the difference at once, unless that would let new requests overtake reservations.</summary>
+    internal override RateMeter WithPolicy(RateLimitPolicy policy)
     {
-        long level = Level - (cost * Fraction);
-        return this with { Level = level, Waiting = level < 0 ? Waiting.With(cost) : default };
+        long fullLevel = policy.Capacity * Scale;
+        long added = Level < 0 ? 0 : Math.Max(0, fullLevel - FullLevel);
+        return this with { Level = Math.Min(Level + added, fullLevel), Policy = policy };
     }
 
-    internal override RateLimitLevel GivenBack(long cost)
+    internal override long WaitFor(long cost) => TimeToRefill((cost * Scale) - Level);
+
+    internal override RateMeter Take(long cost)
     {
-        // Those who wait may have a part already of what they take. Full means that there is not that besides.
-        long most = Math.Max(0, Full - (IsWaitedFor ? Waiting.MostOfFirst(Level) : Level));
-        long added = (long)Int128.Min((Int128)cost * Fraction, most);
-        return this with { Level = Level + added, SkippedMs = SkippedMs + (IsWaitedFor ? TimeFor(added) : 0) };
+        long level = Level - (cost * Scale);
+        return this with { Level = level, Reserved = level < 0 ? Reserved.Add(cost) : default };
     }
 
-    /// <summary>If others have taken since, what was to come at that moment is lost: given to a later caller, it would come at the same moment as theirs.</summary>
-    internal override RateLimitLevel? LeftBy(long cost, long due) =>
-        DueAt > due + RoundingMs ? null : this with { Level = Math.Min(Level + (cost * Fraction), Full) };
+    /// <summary>The level stops at zero. Otherwise traffic under a faster policy would build up a debt without bound.</summary>
+    internal override RateMeter Charge(long cost) => this with { Level = Math.Max(Level - (cost * Scale), Math.Min(Level, 0)) };
 
-    /// <summary>How long it takes until so much has come; rounded up.</summary>
-    private long TimeFor(long amount)
+    internal override RateMeter Refund(long cost)
     {
-        Int128 perWindow = (Int128)Figures.Limit * Fraction;
-        return amount <= 0 ? 0 : (long)Int128.Min((((Int128)amount * Figures.WindowMs) + perWindow - 1) / perWindow, LongestMs);
+        // Part of the first waiter's tokens may already have been refilled. That part occupies the bucket, or the burst would be exceeded.
+        long space = Math.Max(0, FullLevel - (HasReservations ? Reserved.MaxRefilledForFirst(Level) : Level));
+        long added = (long)Int128.Min((Int128)cost * Scale, space);
+        return this with { Level = Level + added, ShiftMs = ShiftMs + (HasReservations ? TimeToRefill(added) : 0) };
+    }
+
+    /// <summary>
+    /// Only the last reservation can be cancelled. Later waiters keep their due times, so a new request that received the freed tokens
+    /// would be served at the same time as one of them.
+    /// </summary>
+    internal override RateMeter? CancelReservation(long cost, long due) =>
+        LastDueAt > due + RoundingMs ? null : this with { Level = Math.Min(Level + (cost * Scale), FullLevel) };
+
+    /// <summary>The milliseconds needed to raise the level by an amount, rounded up.</summary>
+    private long TimeToRefill(long amount)
+    {
+        Int128 perWindow = (Int128)Policy.Limit * Scale;
+        return amount <= 0 ? 0 : (long)Int128.Min((((Int128)amount * Policy.WindowMs) + perWindow - 1) / perWindow, MaxTimeMs);
     }
 }
 
-/// <summary>
-/// What is known of the costs of those who wait for a limit. Whoever has their turn writes nothing, so that nobody knows who is the first.
-/// </summary>
-/// <param name="Unit">All costs are multiples of this; 0 if nobody waits.</param>
-/// <param name="Most">The largest one.</param>
-internal readonly record struct WaitingCosts(long Unit, long Most)
+/// <summary>A constant-size summary of the costs of a bucket's reservations. The individual reservations are not stored.</summary>
+/// <param name="Divisor">The greatest common divisor of the costs; 0 if there are no reservations.</param>
+/// <param name="Max">The largest cost.</param>
+internal readonly record struct ReservedCosts(long Divisor, long Max)
 {
-    internal WaitingCosts With(long cost) => new((long)BigInteger.GreatestCommonDivisor(Unit, cost), Math.Max(Most, cost));
+    internal ReservedCosts Add(long cost) => new((long)BigInteger.GreatestCommonDivisor(Divisor, cost), Math.Max(Max, cost));
 
-    /// <summary>
-    /// How much can have come at most of what the first one takes. What is still to come for all of them is the level, so that it is known exactly if
-    /// all costs are the same.
-    /// </summary>
-    internal long MostOfFirst(long level)
+    /// <summary>An upper bound of the amount already refilled for the first waiter. It is exact if all costs are equal.</summary>
+    /// <param name="level">The bucket's level, whose magnitude is the amount still owed to all waiters together.</param>
+    internal long MaxRefilledForFirst(long level)
     {
-        long unit = Unit * TokenBucket.Fraction;
-        return (Most * TokenBucket.Fraction) - unit + (level % unit == 0 ? 0 : unit + (level % unit));
+        long unit = Divisor * TokenBucket.Scale;
+        return (Max * TokenBucket.Scale) - unit + (level % unit == 0 ? 0 : unit + (level % unit));
     }
 }

@@ -1,76 +1,172 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using LockService.Recipes.Engine;
-using LockService.Recipes.Queueing.Enqueueing;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Enqueueing;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Instances;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Schedules;
 
-/// <summary>A schedule as it is stored.</summary>
-/// <param name="Settings">What it does.</param>
-/// <param name="Progress">How far it has come.</param>
-/// <param name="Account">To whom its messages are charged; null if to nobody.</param>
+/// <summary>The content of a schedule's znode, and its state transitions as pure functions.</summary>
+/// <param name="Settings">What the schedule enqueues, where, and when.</param>
+/// <param name="Progress">Which runs have been handled.</param>
+/// <param name="Account">The account that is charged for the schedule and its messages; null for none.</param>
 internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Progress, string? Account)
 {
-    /// <summary>What is later than this was missed. Whatever ends a session or restarts an instance takes less.</summary>
+    /// <summary>A run that is later than this counts as missed. Restarting an instance or replacing a session takes less.</summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
+
+    /// <summary>As in Vixie cron, a clock that steps back by more than this is taken to have been corrected.</summary>
+    private static readonly TimeSpan s_correction = TimeSpan.FromHours(3);
+
+    /// <summary>Cronos computes occurrences only up to the end of the 25th century.</summary>
+    private static readonly DateTimeOffset s_maxCursor = new(2400, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     internal static DocumentKind<Schedule?, ScheduleProgress> Kind { get; } =
         new("schedules", Read, Write, StoredScheduleJson.Default.ScheduleProgress) { ReadAtOnce = 50 };
 
-    /// <summary>The next time of a schedule that was written at another one.</summary>
-    internal DateTimeOffset NextAt(long writtenAtMs) =>
-        Settings.Times.After(DateTimeOffset.FromUnixTimeMilliseconds(Progress.CountsFromMs ?? writtenAtMs));
-
-    /// <summary>The schedule with new settings. If its times stay the same, they go on: whoever sets it at each of their starts does not put it off.</summary>
-    internal static Schedule With(ScheduleSettings settings, string? account, DocumentNode<Schedule?> before) =>
-        new(
-            settings,
-            (before.Content?.Progress ?? new()) with
-            {
-                CountsFromMs =
-                    before.Content?.Settings.Times == settings.Times ? before.Content?.Progress.CountsFromMs ?? before.ModifiedAtMs : null,
-            },
-            account
-        );
-
-    /// <summary>The schedule after its next time, which has come.</summary>
-    /// <param name="due">That time.</param>
-    /// <param name="now">The present time.</param>
-    /// <param name="message">What enqueues the message.</param>
-    /// <returns>With the message; without it if the time was missed, and is to be skipped.</returns>
-    internal (Schedule Schedule, bool Enqueues) After(DateTimeOffset due, DateTimeOffset now, EnqueueCall message)
+    /// <summary>The next run. Requires that <see cref="FindError"/> returns null.</summary>
+    internal DateTimeOffset NextAt
     {
-        bool isMissed = now - due > Tolerance;
-        long countsFrom = (isMissed ? Settings.Times.Passed(due, now) : due).ToUnixTimeMilliseconds();
-        return isMissed && Settings.SkipsMissed
-            ? (this with { Progress = Progress with { CountsFromMs = countsFrom } }, false)
-            : (
-                this with
-                {
-                    Progress = new()
-                    {
-                        CountsFromMs = countsFrom,
-                        LastAtMs = due.ToUnixTimeMilliseconds(),
-                        Message = message,
-                    },
-                },
-                true
-            );
+        get
+        {
+            DateTimeOffset next = Settings.Times.After(Progress.Cursor);
+            return Progress.HandledAhead is { } handled && handled.Contains(next) ? Settings.Times.After(handled.To) : next;
+        }
     }
 
-    internal ScheduleState ToState(string name, long writtenAtMs) =>
-        new(
-            name,
-            Settings,
-            NextAt(writtenAtMs),
-            Progress.LastAtMs is { } last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null,
-            Progress.LastMessageId
-        );
+    /// <summary>
+    /// Creates or replaces a schedule. If the times are unchanged, the next run is too, so that a client that sets its schedule at every
+    /// start does not postpone it. A paused schedule stays paused.
+    /// </summary>
+    internal static Schedule Set(Schedule? before, ScheduleSettings settings, string? account, DateTimeOffset now)
+    {
+        ScheduleProgress progress = before?.Progress ?? new ScheduleProgress();
+        bool keepsTimes = before is not null && before.Settings.Times == settings.Times && before.FindError() is null;
+        return new Schedule(settings, keepsTimes ? progress : progress.RestartedAt(now), account);
+    }
+
+    /// <summary>Says why this version cannot run the schedule, which a newer version may have written; null if it can.</summary>
+    internal string? FindError()
+    {
+        if (!ResourceName.IsValid(Settings.Queue))
+        {
+            return $"The queue name '{Settings.Queue}' is invalid.";
+        }
+
+        if (Progress.Cursor < DateTimeOffset.UnixEpoch || Progress.Cursor > s_maxCursor)
+        {
+            return $"The stored time {Progress.Cursor:O} is out of range.";
+        }
+
+        try
+        {
+            NewMessage.ThrowIfInvalid([Settings.Message]);
+        }
+        catch (ArgumentException e)
+        {
+            return $"The message is invalid. {e.Message}";
+        }
+
+        return Settings.Times.FindError();
+    }
+
+    internal Schedule Pause() => this with { Progress = Progress with { IsPaused = true } };
+
+    /// <summary>Runs that fell into the pause are dropped. They count neither as missed nor as skipped.</summary>
+    internal Schedule Resume(DateTimeOffset now)
+    {
+        ScheduleProgress progress = Progress with { IsPaused = false };
+        if (Progress.IsPaused && FindError() is null && NextAt <= now)
+        {
+            progress = progress with { Cursor = Settings.Times.PassOver(NextAt, now).Cursor };
+        }
+
+        return this with
+        {
+            Progress = progress,
+        };
+    }
+
+    /// <summary>Handles the next run, which is due.</summary>
+    /// <param name="now">The present time.</param>
+    /// <param name="message">The call that enqueues the run's message. It reports whether the queue found a duplicate.</param>
+    /// <param name="lateReason">The reason to record if runs were missed.</param>
+    /// <returns>The new state, and whether the message must be enqueued in the same transaction.</returns>
+    internal (Schedule Schedule, bool Enqueues) Run(DateTimeOffset now, PendingEnqueue message, SkipReason lateReason)
+    {
+        DateTimeOffset due = NextAt;
+        ScheduleProgress progress = Progress with { Cursor = due };
+        if (now - due > Tolerance)
+        {
+            if (Progress.HandledAhead is { } handled && due <= handled.To && handled.To <= now)
+            {
+                // The clock was behind for a while and has returned. The runs in between were handled before it stepped back.
+                return (this with { Progress = Progress with { Cursor = handled.To, HandledAhead = null, Unhandled = null } }, false);
+            }
+
+            (DateTimeOffset cursor, long missed) = Settings.Times.PassOver(due, now);
+            progress = Progress with { Cursor = cursor, Unhandled = new TimeRange(due, cursor) };
+            if (Settings.SkipsMissed)
+            {
+                return (this with { Progress = progress.Skipping(missed, due, lateReason) }, false);
+            }
+
+            if (missed > 1)
+            {
+                progress = progress.Skipping(missed - 1, Settings.Times.After(due), lateReason);
+            }
+        }
+
+        return message.Duplicates.Count > 0
+            ? (this with { Progress = progress.Skipping(1, due, SkipReason.Duplicate) }, false)
+            : (this with { Progress = progress with { LastAt = due, Message = message } }, true);
+    }
+
+    /// <summary>
+    /// Moves the cursor back after the wall clock has stepped back, so that the schedule does not fall silent until then.
+    /// </summary>
+    /// <remarks>
+    /// Intervals restart from the present, and so do cron expressions after a correction of more than three hours. After a smaller step, a
+    /// cron expression never repeats a run: it goes back only to the runs that the preceding jump forward passed over.
+    /// </remarks>
+    /// <returns>Null if the cursor stays where it is.</returns>
+    internal Schedule? RewindTo(DateTimeOffset now)
+    {
+        DateTimeOffset cursor = Progress.Cursor;
+        if (cursor - now <= SharedClock.WallClockTolerance)
+        {
+            return null;
+        }
+
+        if (Settings.Times.Interval is not null || cursor - now > s_correction)
+        {
+            // The range is empty. Its end lets Run recognize a clock that returns to where it was.
+            return this with { Progress = Progress.RestartedAt(now) with { HandledAhead = new TimeRange(cursor, cursor) } };
+        }
+
+        if (Progress.Unhandled is not { } unhandled || now >= unhandled.To)
+        {
+            return null;
+        }
+
+        // A range left by an earlier step back is merged in, unless it is the empty one above.
+        DateTimeOffset handledTo = Progress.HandledAhead is { IsEmpty: false } earlier && earlier.To > cursor ? earlier.To : cursor;
+        return this with
+        {
+            Progress = Progress with
+            {
+                Cursor = now > unhandled.From ? now : unhandled.From,
+                HandledAhead = new TimeRange(unhandled.To, handledTo),
+                Unhandled = null,
+            },
+        };
+    }
 
     private static Schedule? Read(ReadOnlyMemory<byte> data) =>
         StoredJson.Parse(data, StoredScheduleJson.Default.Schedule)
-            is { Settings: { Queue: not null, Message: not null, Times.HaveNext: true }, Progress: not null } schedule
+            is { Settings: { Queue: not null, Message: not null, Times: not null }, Progress: not null } schedule
             ? schedule
             : null;
 
@@ -78,31 +174,76 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
         JsonSerializer.SerializeToUtf8Bytes(schedule!, StoredScheduleJson.Default.Schedule);
 }
 
-/// <summary>How far a schedule has come. Times are those of ZooKeeper's leader, in milliseconds since 1970.</summary>
+/// <summary>Which runs of a schedule have been handled. All times are on the wall clock of ZooKeeper's leader.</summary>
 internal sealed record ScheduleProgress
 {
-    /// <summary>Behind which time the next one is; null for when this was written, which only ZooKeeper knows.</summary>
-    public long? CountsFromMs { get; init; }
+    /// <summary>The next run is the first one after this time.</summary>
+    public DateTimeOffset Cursor { get; init; }
 
-    /// <summary>The time for which the last message was enqueued; null if there was none.</summary>
-    public long? LastAtMs { get; init; }
+    /// <summary>
+    /// The latest range before the cursor in which no run was executed: a gap of missed runs, or the time before the start.
+    /// </summary>
+    public TimeRange? Unhandled { get; init; }
 
-    /// <summary>The last message. It gets its id when its unit is made: queues come before schedules there.</summary>
+    /// <summary>A range after the cursor whose runs were already handled before the clock stepped back.</summary>
+    public TimeRange? HandledAhead { get; init; }
+
+    public bool IsPaused { get; init; }
+
+    /// <inheritdoc cref="ScheduleState.LastAt"/>
+    public DateTimeOffset? LastAt { get; init; }
+
+    /// <summary>
+    /// The ID of the last enqueued message. The queue assigns it while the transaction is built, before the schedule is serialized, because
+    /// participants are added in the order of their paths.
+    /// </summary>
     public string? LastMessageId
     {
         get => Message?.Ids[0] ?? field;
         init;
     }
 
-    /// <summary>What enqueues the last message, in the same unit; null if that was earlier.</summary>
+    /// <inheritdoc cref="ScheduleState.SkippedRuns"/>
+    public long SkippedRuns { get; init; }
+
+    /// <inheritdoc cref="ScheduleState.LastSkipped"/>
+    public SkippedRun? LastSkipped { get; init; }
+
+    /// <summary>The call that enqueued the last message, if this instance made it; null after a read.</summary>
     [JsonIgnore]
-    internal EnqueueCall? Message { get; init; }
+    internal PendingEnqueue? Message { get; init; }
+
+    internal ScheduleProgress RestartedAt(DateTimeOffset now) =>
+        this with
+        {
+            Cursor = now,
+            Unhandled = new TimeRange(DateTimeOffset.UnixEpoch, now),
+            HandledAhead = null,
+        };
+
+    internal ScheduleProgress Skipping(long runs, DateTimeOffset first, SkipReason reason) =>
+        this with
+        {
+            SkippedRuns = SkippedRuns + runs,
+            LastSkipped = new SkippedRun(first, reason),
+        };
+}
+
+/// <summary>The times after <paramref name="From"/>, up to and including <paramref name="To"/>.</summary>
+internal sealed record TimeRange(DateTimeOffset From, DateTimeOffset To)
+{
+    internal bool IsEmpty => To <= From;
+
+    internal bool Contains(DateTimeOffset time) => From < time && time <= To;
 }
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    UseStringEnumConverter = true
 )]
 [JsonSerializable(typeof(Schedule))]
 [JsonSerializable(typeof(ScheduleProgress))]
+[JsonSerializable(typeof(ScheduleCounts))]
+[JsonSerializable(typeof(bool))]
 internal sealed partial class StoredScheduleJson : JsonSerializerContext;

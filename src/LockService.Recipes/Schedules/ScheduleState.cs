@@ -1,22 +1,90 @@
-namespace LockService.Recipes;
+using LockService.Recipes.Queues;
+
+namespace LockService.Recipes.Schedules;
 
 /// <summary>What a schedule enqueues, where, and when.</summary>
-/// <param name="Queue">The queue; it is created if it does not exist.</param>
-/// <param name="Message">The message, the same each time.</param>
-/// <param name="Times">When.</param>
-/// <param name="SkipsMissed">Whether times are left out that came while no instance was there. Otherwise one message makes up for all of them.</param>
-public sealed record ScheduleSettings(string Queue, NewMessage Message, ScheduleTimes Times, bool SkipsMissed);
+/// <param name="Queue">The queue, which is created if it does not exist.</param>
+/// <param name="Message">The message that every run enqueues.</param>
+/// <param name="Times">When the schedule runs.</param>
+/// <param name="SkipsMissed">If true, missed runs enqueue nothing. If false, one message stands for all consecutive missed runs.</param>
+public sealed record ScheduleSettings(string Queue, NewMessage Message, ScheduleTimes Times, bool SkipsMissed)
+{
+    /// <summary>The principal on whose behalf the schedule runs; null if it was set without authentication.</summary>
+    public ScheduleOwner? Owner { get; init; }
+}
 
-/// <summary>A schedule.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Settings">What it does.</param>
-/// <param name="NextAt">The next time.</param>
-/// <param name="LastAt">The time for which it enqueued the last message; null if it has not enqueued any.</param>
-/// <param name="LastMessageId">That message; null if there is none.</param>
-public sealed record ScheduleState(
-    string Name,
-    ScheduleSettings Settings,
-    DateTimeOffset NextAt,
-    DateTimeOffset? LastAt,
-    string? LastMessageId
-);
+/// <summary>The principal that last set a schedule.</summary>
+/// <param name="Principal">The principal's name.</param>
+/// <param name="IsInKeyFile">
+/// Whether its permissions came from the key file and can be checked again before each run. A token's permissions cannot.
+/// </param>
+public sealed record ScheduleOwner(string Principal, bool IsInKeyFile);
+
+/// <summary>Checks whether the owner of a schedule may still run it. Called before every run and on every read; must not block.</summary>
+/// <param name="owner">The principal that set the schedule.</param>
+/// <param name="schedule">The name of the schedule.</param>
+/// <param name="queue">The name of its queue.</param>
+/// <returns>A sentence that names the missing permission; null if the schedule may run.</returns>
+public delegate string? ScheduleAuthorizer(ScheduleOwner owner, string schedule, string queue);
+
+/// <summary>Whether a schedule runs.</summary>
+public enum ScheduleStatus
+{
+    /// <summary>The schedule runs.</summary>
+    Active,
+
+    /// <summary>The schedule was paused and does not run until it is resumed.</summary>
+    Paused,
+
+    /// <summary>The schedule does not run because its owner lacks a permission.</summary>
+    Suspended,
+
+    /// <summary>The schedule does not run because this version cannot evaluate its stored settings.</summary>
+    Invalid,
+}
+
+/// <summary>Why a run enqueued no message.</summary>
+public enum SkipReason
+{
+    /// <summary>No instance executed the run within 10 seconds.</summary>
+    Missed,
+
+    /// <summary>The queue already had a message with the same deduplication key.</summary>
+    Duplicate,
+
+    /// <summary>The queue was full for more than 10 seconds.</summary>
+    QueueFull,
+
+    /// <summary>The store, or the owner's share of it, was full for more than 10 seconds.</summary>
+    QuotaExceeded,
+}
+
+/// <summary>One run, or several consecutive runs, that enqueued no message.</summary>
+/// <param name="At">The time for which the first of these runs was scheduled.</param>
+/// <param name="Reason">Why it was skipped.</param>
+public sealed record SkippedRun(DateTimeOffset At, SkipReason Reason);
+
+/// <summary>A schedule and its progress.</summary>
+/// <param name="Name">The name of the schedule.</param>
+/// <param name="Settings">What it enqueues, where, and when.</param>
+/// <param name="Status">Whether it runs.</param>
+public sealed record ScheduleState(string Name, ScheduleSettings Settings, ScheduleStatus Status)
+{
+    /// <summary>Why the schedule is invalid or its owner may not run it; null otherwise.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The next run, which is in the past if the run is late; null unless the schedule is active.</summary>
+    public DateTimeOffset? NextAt { get; init; }
+
+    /// <summary>The time for which the last enqueued message was scheduled; null if there was none.</summary>
+    public DateTimeOffset? LastAt { get; init; }
+
+    /// <summary>The ID of the last enqueued message; null if there was none.</summary>
+    public string? LastMessageId { get; init; }
+
+    /// <summary>How many runs enqueued no message. For a cron expression, at most 1,000 consecutive missed runs are counted.</summary>
+    public long SkippedRuns { get; init; }
+
+    /// <summary>The most recent skip; null if no run was skipped.</summary>
+    public SkippedRun? LastSkipped { get; init; }
+}

@@ -1,59 +1,80 @@
-using Cronos;
+using LockService.Recipes.Calendars;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Schedules;
 
-/// <summary>The times of a schedule: those of a cron expression in a time zone, or one after each interval.</summary>
+/// <summary>When a schedule runs: at the occurrences of a cron expression in a time zone, or at a fixed interval.</summary>
 public sealed record ScheduleTimes
 {
+    /// <summary>Counting the occurrences of a cron expression takes one step each, so the count stops here.</summary>
+    private const int MaxCounted = 1_000;
+
     /// <summary>The cron expression; null for an interval.</summary>
     public string? Cron { get; init; }
 
-    /// <summary>The time zone of the cron expression, by its name in the IANA database; null for an interval.</summary>
+    /// <summary>The IANA time zone of the cron expression; null for an interval.</summary>
     public string? TimeZone { get; init; }
 
-    /// <summary>The interval; null for a cron expression.</summary>
+    /// <summary>The interval, at least 1 ms; null for a cron expression.</summary>
     public TimeSpan? Interval { get; init; }
 
-    /// <summary>Whether this machine knows a time zone.</summary>
-    public static bool IsTimeZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out _);
+    /// <summary>Validates a cron expression.</summary>
+    /// <returns>Sentences that say what is wrong, with the equivalent of an AWS or Quartz expression; null if it is valid.</returns>
+    public static string? ErrorInCron(string cron) => Crontab.TryParse(cron, out _, out string? error) ? null : error;
 
-    /// <summary>What is wrong with a cron expression; null if it has a next time.</summary>
-    public static string? MistakeIn(string cron)
+    /// <summary>Says why the times cannot be evaluated; null if they can. The other methods require that they can.</summary>
+    internal string? FindError()
     {
-        try
+        if (Interval is { } interval)
         {
-            return Parse(cron).GetNextOccurrence(DateTime.UnixEpoch) is null ? "It never comes to that." : null;
+            return interval.TotalMilliseconds < 1 || interval.TotalDays > 3_660 ? $"The interval {interval} is out of range." : null;
         }
-        catch (CronFormatException e)
+
+        if (Cron is null || TimeZone is null)
         {
-            return e.Message;
+            return "The schedule has neither an interval nor a cron expression with a time zone.";
         }
+
+        if (TimeZones.Find(TimeZone) is null)
+        {
+            return $"The time zone '{TimeZone}' is unknown to this version of the service.";
+        }
+
+        return ErrorInCron(Cron) is { } error ? $"The cron expression '{Cron}' is invalid. {error}" : null;
     }
 
-    /// <summary>Whether this machine can tell the next one.</summary>
-    internal bool HaveNext =>
-        Interval is { } interval
-            ? interval > TimeSpan.Zero
-            : Cron is { } cron && TimeZone is { } zone && IsTimeZone(zone) && MistakeIn(cron) is null;
+    /// <summary>Returns the first run that is strictly later than a time. An interval counts from that time.</summary>
+    internal DateTimeOffset After(DateTimeOffset time) => Interval is { } interval ? time + interval : CronRunsAfter(time).First();
 
-    /// <summary>The first time after another one. An hour that the clocks skip or repeat neither loses a time nor has it twice.</summary>
-    internal DateTimeOffset After(DateTimeOffset time) =>
-        Interval is { } interval
-            ? time + interval
-            : Parse(Cron!).GetNextOccurrence(time, TimeZoneInfo.FindSystemTimeZoneById(TimeZone!)) ?? DateTimeOffset.MaxValue;
+    /// <summary>Passes over all runs up to and including the present.</summary>
+    /// <param name="due">A run that is not in the future.</param>
+    /// <param name="now">The present.</param>
+    /// <returns>
+    /// The time to continue after, which keeps the phase of an interval, and the number of runs passed, including <paramref name="due"/>.
+    /// </returns>
+    internal (DateTimeOffset Cursor, long Runs) PassOver(DateTimeOffset due, DateTimeOffset now)
+    {
+        if (Interval is { } interval)
+        {
+            long intervals = (now - due).Ticks / interval.Ticks;
+            return (due.AddTicks(intervals * interval.Ticks), intervals + 1);
+        }
 
-    /// <summary>From where to count on when all times up to now are dealt with. An interval keeps its step.</summary>
-    /// <param name="due">One of its times.</param>
-    /// <param name="now">Not before that.</param>
-    internal DateTimeOffset Passed(DateTimeOffset due, DateTimeOffset now) =>
-        Interval is { } interval ? now - new TimeSpan((now - due).Ticks % interval.Ticks) : now;
+        return (now, 1 + CronRunsAfter(due).TakeWhile(run => run <= now).Take(MaxCounted - 1).Count());
+    }
 
-    /// <summary>Five fields, or six with seconds first.</summary>
-    private static CronExpression Parse(string cron) =>
-        CronExpression.Parse(
-            cron,
-            cron.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries).Length == 6
-                ? CronFormat.IncludeSeconds
-                : CronFormat.Standard
-        );
+    private IEnumerable<DateTimeOffset> CronRunsAfter(DateTimeOffset time)
+    {
+        if (!Crontab.TryParse(Cron!, out Crontab? crontab, out _) || TimeZones.Find(TimeZone!) is not { } zone)
+        {
+            throw new InvalidOperationException(FindError());
+        }
+
+        while (crontab.NextAfter(time, zone) is { } next)
+        {
+            yield return next;
+            time = next;
+        }
+
+        yield return DateTimeOffset.MaxValue;
+    }
 }

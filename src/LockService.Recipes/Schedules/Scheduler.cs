@@ -1,115 +1,183 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Sessions;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Schedules;
 
 /// <summary>
-/// Times all schedules. Each is followed by itself, so that none is late because of another one. All instances do it: the elected one is the first to enqueue, and
-/// the others are there at once when it is not.
+/// Executes the runs of all schedules when they are due. Every instance has a scheduler, so a failover needs no election: the elected
+/// instance tries first, and the others try a second later if the run is still due.
 /// </summary>
-internal sealed class Scheduler(Schedules schedules, RecipeServices services) : IAsyncDisposable
+/// <remarks>
+/// Threading: one loop watches the list of schedules and owns <see cref="_loops"/>. Each schedule has a loop of its own, so that a schedule
+/// with a full queue does not delay the others.
+/// </remarks>
+internal sealed partial class Scheduler(
+    ScheduleRecipe schedules,
+    SessionKeeper sessions,
+    SharedClock sharedClock,
+    TimeProvider clock,
+    ILogger<Scheduler> logger
+) : IAsyncDisposable
 {
-    /// <summary>How long the others leave a time to the elected instance.</summary>
-    private static readonly TimeSpan s_succession = TimeSpan.FromSeconds(1);
+    /// <summary>The head start of the elected instance, which avoids version conflicts on every run.</summary>
+    private static readonly TimeSpan s_headStart = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a wait may be before the clock is looked at again, which can be set.</summary>
+    /// <summary>The wall clock is read at least this often, to follow adjustments that are too small to count as a jump.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ILogger _logger = services.Logs.CreateLogger<Scheduler>();
-    private readonly BackgroundLoop _loop = new();
-    private readonly Dictionary<string, BackgroundLoop> _followed = [];
+    private readonly BackgroundLoop _listLoop = new();
+    private readonly Dictionary<string, BackgroundLoop> _loops = [];
 
-    /// <summary>Begins.</summary>
-    /// <param name="elected">Whether this instance is the elected one.</param>
+    /// <summary>Starts the background loops.</summary>
+    /// <param name="elected">Returns whether this instance is the elected one.</param>
     internal void Start(Func<bool> elected) =>
-        _loop.RunAlways(
+        _listLoop.RunAlways(
             s_retryPause,
-            services.Clock,
-            stop => FollowAllAsync(elected, stop),
-            reason => BackgroundFailure.Tell(_logger, LogLevel.Information, "The schedules could not be listed", reason)
+            clock,
+            stop => WatchListAsync(elected, stop),
+            reason => BackgroundFailure.Log(logger, LogLevel.Information, "The schedules could not be listed", reason)
         );
 
     public async ValueTask DisposeAsync()
     {
-        await _loop.DisposeAsync().ConfigureAwait(false);
-        await Task.WhenAll(_followed.Values.Select(one => one.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await _listLoop.DisposeAsync();
+        await Task.WhenAll(_loops.Values.Select(loop => loop.DisposeAsync().AsTask()));
     }
 
-    /// <summary>Follows each schedule that has a node, and no other, until there are others.</summary>
-    private async Task FollowAllAsync(Func<bool> elected, CancellationToken stop)
+    /// <summary>Starts and stops loops to match the existing znodes, then waits until the list changes.</summary>
+    private async Task WatchListAsync(Func<bool> elected, CancellationToken stop)
     {
-        ZooKeeperClient client = await services.Sessions.ConnectedAsync(stop).ConfigureAwait(false);
-        if (await client.WatchChildrenAsync(schedules.Path, stop).ConfigureAwait(false) is not { } listed)
+        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        if (await client.WatchChildrenAsync(schedules.Path, stop) is not { } listed)
         {
-            Watched<Stat?> begun = await client.WatchExistsAsync(schedules.Path, stop).ConfigureAwait(false);
-            using Watch first = begun.Watch;
-            _ = begun.Value is null ? await first.Changed.WaitAsync(stop).ConfigureAwait(false) : default;
+            Watched<Stat?> parent = await client.WatchExistsAsync(schedules.Path, stop);
+            using Watch creation = parent.Watch;
+            if (parent.Value is null)
+            {
+                await creation.Changed.WaitAsync(stop);
+            }
+
             return;
         }
 
         using Watch watch = listed.Watch;
-        foreach (string name in _followed.Keys.Except(listed.Value.Names).ToArray())
+        foreach (string znode in _loops.Keys.Except(listed.Value.Names).ToArray())
         {
-            _followed.Remove(name, out BackgroundLoop? gone);
-            await gone!.DisposeAsync().ConfigureAwait(false);
+            _loops.Remove(znode, out BackgroundLoop? removed);
+            await removed!.DisposeAsync();
         }
 
-        foreach (string name in listed.Value.Names.Where(name => !_followed.ContainsKey(name)))
+        foreach (string znode in listed.Value.Names.Where(znode => !_loops.ContainsKey(znode)))
         {
             var loop = new BackgroundLoop();
-            _followed.Add(name, loop);
-            string failure = $"The schedule '{name}' could not be followed, or its message not enqueued";
+            _loops.Add(znode, loop);
+            string failure = $"The schedule '{znode}' could not be read or run";
             loop.RunAlways(
                 s_retryPause,
-                services.Clock,
-                end => FollowAsync(name, elected, end),
-                reason => BackgroundFailure.Tell(_logger, LogLevel.Information, failure, reason)
+                clock,
+                loopStop => WatchScheduleAsync(znode, elected, loopStop),
+                reason => BackgroundFailure.Log(logger, LogLevel.Information, failure, reason)
             );
         }
 
-        await watch.Changed.WaitAsync(stop).ConfigureAwait(false);
+        await watch.Changed.WaitAsync(stop);
     }
 
-    /// <summary>Waits for the next time of a schedule, and enqueues its message; or waits until the schedule is another one.</summary>
-    private async Task FollowAsync(string name, Func<bool> elected, CancellationToken stop)
+    /// <summary>Reads a schedule and serves it until its znode changes, which every run causes.</summary>
+    private async Task WatchScheduleAsync(string znode, Func<bool> elected, CancellationToken stop)
     {
-        ZooKeeperClient client = await services.Sessions.ConnectedAsync(stop).ConfigureAwait(false);
-        if (await client.WatchDataAsync($"{schedules.Path}/{name}", stop).ConfigureAwait(false) is not { } read)
+        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        if (await client.WatchDataAsync($"{schedules.Path}/{znode}", stop) is not { } read)
         {
-            // It is about to be followed no more.
-            await Task.Delay(s_retryPause, services.Clock, stop).ConfigureAwait(false);
+            // The znode was deleted, and the list loop is about to stop this loop.
+            await Task.Delay(s_retryPause, clock, stop);
             return;
         }
 
         using Watch watch = read.Watch;
-        if (Schedule.Kind.TryParse(read.Value) is not { Content: { } schedule } seen)
+        string name = ResourceName.OfNode(znode);
+        if (Schedule.Kind.TryParse(read.Value) is { Content: { } schedule } seen)
         {
-            await watch.Changed.WaitAsync(stop).ConfigureAwait(false);
-            return;
-        }
-
-        DateTimeOffset due = schedule.NextAt(seen.ModifiedAtMs);
-        while (!watch.Changed.IsCompleted)
-        {
-            // Whoever has not heard the time lately may be ahead of it.
-            await services.Time.KnownAsync(stop).ConfigureAwait(false);
-            var now = DateTimeOffset.FromUnixTimeMilliseconds(services.Time.WallMs);
-            TimeSpan wait = due - now + (elected() ? TimeSpan.Zero : s_succession);
-            if (wait <= TimeSpan.Zero && await schedules.EnqueueAsync(ResourceName.OfNode(name), seen, due, now).ConfigureAwait(false))
+            if (schedule.FindError() is { } error)
             {
+                LogNotRunning(logger, name, error);
+            }
+            else if (!schedule.Progress.IsPaused)
+            {
+                await ServeAsync(name, seen, watch, elected, stop);
                 return;
             }
+        }
 
-            // If it is due all the same, another instance was faster, which is about to be heard; or the queue is full.
-            TimeSpan pause =
-                wait <= TimeSpan.Zero ? s_retryPause
-                : wait < s_longestWait ? wait
-                : s_longestWait;
-            await ((Task)watch.Changed).WaitAsync(pause, services.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stop.ThrowIfCancellationRequested();
+        await watch.Changed.WaitAsync(stop);
+    }
+
+    private async Task ServeAsync(string name, DocumentNode<Schedule?> seen, Watch watch, Func<bool> elected, CancellationToken stop)
+    {
+        Schedule schedule = seen.Content!;
+        DateTimeOffset due = schedule.NextAt;
+        SkipReason lateReason = SkipReason.Missed;
+        bool hasLoggedSuspension = false;
+        while (!watch.Changed.IsCompleted)
+        {
+            // The wall clock of an unsynchronized instance may be out of date.
+            await sharedClock.KnownAsync(stop);
+            Task clockJump = sharedClock.NextWallClockJump;
+            DateTimeOffset now = schedules.Now;
+            TimeSpan wait = due - now + (elected() ? TimeSpan.Zero : s_headStart);
+            if (schedule.RewindTo(now) is { } rewound)
+            {
+                wait = TimeSpan.Zero;
+                if (await schedules.RewindAsync(name, seen, rewound, stop))
+                {
+                    LogRewound(logger, name, due, rewound.NextAt);
+                }
+            }
+            else if (wait <= TimeSpan.Zero)
+            {
+                if (schedules.FindMissingPermission(name, schedule) is not { } missingPermission)
+                {
+                    lateReason = await schedules.RunAsync(name, seen, now, lateReason) ?? lateReason;
+                }
+                else if (!hasLoggedSuspension)
+                {
+                    hasLoggedSuspension = true;
+                    LogNotRunning(logger, name, missingPermission);
+                }
+            }
+
+            // After a write by any instance the watch ends this wait at once. Otherwise a due run is blocked and is tried again.
+            if (wait <= TimeSpan.Zero)
+            {
+                wait = s_retryPause;
+            }
+
+            await WaitAsync(watch, clockJump, wait < s_longestWait ? wait : s_longestWait, stop);
         }
     }
+
+    private async Task WaitAsync(Watch watch, Task clockJump, TimeSpan timeout, CancellationToken stop)
+    {
+        // The delay is one of the alternatives so that WhenAny always completes and unregisters from the long-lived tasks.
+        using var done = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        await Task.WhenAny(watch.Changed, clockJump, Task.Delay(timeout, clock, done.Token));
+        await done.CancelAsync();
+        stop.ThrowIfCancellationRequested();
+    }
+
+    [LoggerMessage(61, LogLevel.Warning, "The schedule '{Name}' does not run: {Reason}")]
+    private static partial void LogNotRunning(ILogger logger, string name, string reason);
+
+    [LoggerMessage(
+        62,
+        LogLevel.Warning,
+        "The clock stepped back, so the next run of the schedule '{Name}' moved from {Before:O} to {After:O}"
+    )]
+    private static partial void LogRewound(ILogger logger, string name, DateTimeOffset before, DateTimeOffset after);
 }

@@ -1,15 +1,17 @@
-namespace LockService.Recipes;
+namespace LockService.Recipes.Semaphores;
 
-/// <summary>How many permits a semaphore has, or which: then it is a pool, and each grant says which members it is for.</summary>
-/// <param name="Limit">How many, 1 to <see cref="MaxLimit"/>; of a pool, as many as it has members.</param>
-/// <param name="Members">The members of a pool, each a <see cref="ResourceName"/>, <see cref="MaxMembers"/> at most; null for any other semaphore.</param>
+/// <summary>The limit of a semaphore, or the members of a pool. Each lease on a pool is assigned specific members.</summary>
+/// <param name="Limit">The number of permits, 1 to <see cref="MaxLimit"/>. For a pool, the number of members.</param>
+/// <param name="Members">
+/// The names of a pool's members, at most <see cref="MaxMembers"/> (see <see cref="ResourceName"/>); null for a plain semaphore.
+/// </param>
 public sealed record SemaphoreSettings(int Limit, IReadOnlyList<string>? Members = null)
 {
-    /// <summary>The most permits.</summary>
+    /// <summary>The maximum number of permits.</summary>
     public const int MaxLimit = 1_000_000;
 
     /// <summary>
-    /// The most members of a pool. Somebody may take all of them at once: with the longest names that is as much as one transaction of ZooKeeper carries.
+    /// The maximum number of pool members. Granting all of them with the longest names must still fit in one ZooKeeper transaction.
     /// </summary>
     public const int MaxMembers = 500;
 

@@ -1,9 +1,11 @@
-namespace LockService.Recipes;
+using LockService.Recipes.Leases;
 
-/// <summary>How many permits a semaphore has, who holds them and who waits.</summary>
+namespace LockService.Recipes.Semaphores;
+
+/// <summary>The limit, holders and waiters of a semaphore.</summary>
 /// <param name="Name">The semaphore.</param>
-/// <param name="Limit">How many permits there are.</param>
-/// <param name="Available">How many of them nobody holds.</param>
+/// <param name="Limit">The total number of permits.</param>
+/// <param name="Available">The number of free permits.</param>
 /// <param name="Members">The members of a pool; null for any other semaphore.</param>
 /// <param name="Holders">The first 100 holders.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
@@ -18,7 +20,7 @@ public sealed record SemaphoreState(
     int QueueLength
 )
 {
-    /// <summary>The transaction that set the limit or the members; null if nobody did.</summary>
+    /// <summary>The zxid of the transaction that set the limit or members; null if the semaphore was created implicitly.</summary>
     public long? Version { get; init; }
 
     internal static SemaphoreState Of(LockState state) =>
@@ -46,14 +48,14 @@ public sealed record SemaphoreState(
         };
 }
 
-/// <summary>Who holds permits.</summary>
-/// <param name="Owner">The holder's name, for people to read.</param>
-/// <param name="Permits">How many.</param>
-/// <param name="Members">Of a pool, which members; null for any other semaphore.</param>
+/// <summary>A holder of permits.</summary>
+/// <param name="Owner">The holder's display name.</param>
+/// <param name="Permits">The number of permits.</param>
+/// <param name="Members">The assigned pool members; null unless the semaphore is a pool.</param>
 /// <param name="FencingToken">The holder's token.</param>
-/// <param name="AcquiredAt">Since when.</param>
-/// <param name="Remaining">About how much is left of the lease, as this instance sees it.</param>
-/// <param name="Metadata">What the owner wanted others to see.</param>
+/// <param name="AcquiredAt">The time of the grant.</param>
+/// <param name="Remaining">The approximate remaining TTL.</param>
+/// <param name="Metadata">The key-value pairs from the acquire request.</param>
 public sealed record PermitHolder(
     string Owner,
     int Permits,
@@ -64,15 +66,15 @@ public sealed record PermitHolder(
     IReadOnlyDictionary<string, string> Metadata
 );
 
-/// <summary>Who waits for permits.</summary>
-/// <param name="Position">Place in the queue, from 1.</param>
-/// <param name="Owner">The waiter's name, for people to read.</param>
-/// <param name="Permits">How many.</param>
-/// <param name="Waiting">About how long already.</param>
+/// <summary>A request that waits for permits.</summary>
+/// <param name="Position">The queue position, starting at 1.</param>
+/// <param name="Owner">The waiter's display name.</param>
+/// <param name="Permits">The number of permits.</param>
+/// <param name="Waiting">The approximate time that it has waited.</param>
 public sealed record PermitWaiter(int Position, string Owner, int Permits, TimeSpan Waiting);
 
 /// <summary>Something that happened to a semaphore.</summary>
-/// <param name="Type">What happened: the same as can happen to a lock.</param>
+/// <param name="Type">The type of event. Semaphores have the same types as locks.</param>
 /// <param name="Name">The semaphore.</param>
 public sealed record SemaphoreEvent(LockEventType Type, string Name) : CoordinationEvent
 {
@@ -82,16 +84,16 @@ public sealed record SemaphoreEvent(LockEventType Type, string Name) : Coordinat
     /// <summary>The name of the holder or waiter; null for <see cref="LockEventType.Resync"/>.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>How many permits it is about; 0 for <see cref="LockEventType.Resync"/>.</summary>
+    /// <summary>The number of permits held or requested; 0 for <see cref="LockEventType.Resync"/>.</summary>
     public int Permits { get; init; }
 
-    /// <summary>Of a pool, which members the holder has or had.</summary>
+    /// <summary>For a pool, the members that the holder has or had.</summary>
     public IReadOnlyList<string>? Members { get; init; }
 
     /// <summary>The holder's token.</summary>
     public long? FencingToken { get; init; }
 
-    /// <summary>About how much is left of the lease, for grants, renewals and <see cref="LockEventType.ExpiringSoon"/>.</summary>
+    /// <summary>The approximate remaining TTL, for grants, renewals and <see cref="LockEventType.ExpiringSoon"/>.</summary>
     public TimeSpan? Remaining { get; init; }
 
     /// <summary>The whole state; only for <see cref="LockEventType.Resync"/>.</summary>

@@ -1,7 +1,7 @@
 namespace LockService.Recipes.Store;
 
-/// <summary>The moment by which a call must be answered, over all its steps and retries.</summary>
-/// <param name="Timestamp">On the clock's monotonic scale.</param>
+/// <summary>The time by which a request must complete, including all its steps and retries.</summary>
+/// <param name="Timestamp">A timestamp of the monotonic clock.</param>
 internal readonly record struct Deadline(long Timestamp)
 {
     internal static Deadline After(TimeSpan time, TimeProvider clock) =>
@@ -9,7 +9,9 @@ internal readonly record struct Deadline(long Timestamp)
 
     internal bool HasPassed(TimeProvider clock) => clock.GetTimestamp() >= Timestamp;
 
-    /// <summary>What is left, in whole milliseconds, rounded up; zero once it has passed. Timers take a part of a millisecond for nothing, and who waits in a loop would spin.</summary>
+    /// <summary>
+    /// The remaining time, or zero. It is rounded up to whole milliseconds, because timers round down and a wait loop would otherwise spin.
+    /// </summary>
     internal TimeSpan Remaining(TimeProvider clock)
     {
         long now = clock.GetTimestamp();

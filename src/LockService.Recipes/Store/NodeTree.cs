@@ -1,17 +1,18 @@
+using LockService.Recipes.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store;
 
-/// <summary>Makes the parents of nodes. ZooKeeper removes empty containers, so a parent may be gone at any time.</summary>
+/// <summary>Creates znodes together with their missing ancestors.</summary>
 internal static class NodeTree
 {
-    /// <summary>Creates a node, persistent by default, and, if they are missing, persistent ones above it. One that exists is left as it is.</summary>
-    /// <returns>Whether it was missing.</returns>
+    /// <summary>Creates a znode, and any missing ancestors as persistent znodes. An existing znode is left unchanged.</summary>
+    /// <returns>Whether this call created the znode.</returns>
     internal static async Task<bool> EnsureAsync(
         ZooKeeperClient client,
         string path,
         ReadOnlyMemory<byte> data,
-        CancellationToken cancellation,
+        CancellationToken cancellationToken,
         CreateMode mode = CreateMode.Persistent
     )
     {
@@ -19,17 +20,17 @@ internal static class NodeTree
         {
             try
             {
-                await client.CreateAsync(path, data, mode, cancellation: cancellation).ConfigureAwait(false);
+                await client.CreateAsync(path, data, mode, cancellationToken: cancellationToken);
                 return true;
             }
-            catch (RequestRefusedException e) when (e.Code == ErrorCode.NodeExists)
+            catch (RequestRejectedException e) when (e.Code == ErrorCode.NodeExists)
             {
                 return false;
             }
-            catch (RequestRefusedException e) when (e.Code == ErrorCode.NoNode && path.LastIndexOf('/') > 0)
+            catch (RequestRejectedException e) when (e.Code == ErrorCode.NoNode && path.LastIndexOf('/') > 0)
             {
-                // One of them may be the root, if somebody has removed it.
-                await EnsureAsync(client, path[..path.LastIndexOf('/')], StoreLayout.Mark, cancellation).ConfigureAwait(false);
+                // Ancestors get the layout version as their data, because one of them may be a root that was deleted.
+                await EnsureAsync(client, path[..path.LastIndexOf('/')], StoreLayout.Mark, cancellationToken);
             }
         }
     }

@@ -1,12 +1,39 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace LockService.Recipes.Store;
 
-/// <summary>The data of nodes that is JSON.</summary>
+/// <summary>Serializes and parses the JSON data of znodes.</summary>
 internal static class StoredJson
 {
-    /// <summary>Null if the data is something else: any client can write to ZooKeeper, past the service.</summary>
+    private static readonly JsonWriterOptions s_relaxed = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? s_buffer;
+
+    /// <summary>
+    /// Serializes data that holds many client-chosen names. The default encoder writes <c>+</c> or <c>&lt;</c> as six bytes, so a full
+    /// barrier or pool could exceed ZooKeeper's 1 MiB limit.
+    /// </summary>
+    internal static byte[] Serialize<T>(T value, JsonTypeInfo<T> type)
+    {
+        ArrayBufferWriter<byte> buffer = s_buffer ??= new ArrayBufferWriter<byte>();
+        buffer.ResetWrittenCount();
+        using (var writer = new Utf8JsonWriter(buffer, s_relaxed))
+        {
+            JsonSerializer.Serialize(writer, value, type);
+        }
+
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Parses a znode's data; null if it is empty or invalid, for example because another ZooKeeper client wrote it.</summary>
     internal static T? Parse<T>(ReadOnlyMemory<byte> data, JsonTypeInfo<T> type)
         where T : class
     {

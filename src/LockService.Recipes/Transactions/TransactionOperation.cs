@@ -1,14 +1,19 @@
 using System.Text.Json.Serialization;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Fences;
+using LockService.Recipes.Queues;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Transactions;
 
-/// <summary>Something that must hold for a transaction to do what it is to do then.</summary>
+/// <summary>A condition that selects which branch of a transaction runs.</summary>
 public abstract record TransactionCondition
 {
     private TransactionCondition() { }
 
     /// <summary>The lease is still held.</summary>
-    /// <param name="LeaseId">The lease; not one on a message.</param>
+    /// <param name="LeaseId">The lease id. Message leases are not supported.</param>
     public sealed record Lease(string LeaseId) : TransactionCondition;
 
     /// <summary>The counter exists, and has a value within a range.</summary>
@@ -17,56 +22,56 @@ public abstract record TransactionCondition
     /// <param name="AtMost">The largest value.</param>
     public sealed record Counter(string Name, long AtLeast, long AtMost) : TransactionCondition;
 
-    /// <summary>The configuration key is in a state.</summary>
+    /// <summary>The configuration key has a given entity tag, or does not exist.</summary>
     /// <param name="Key">The key.</param>
     /// <param name="Tag">Its entity tag; null if it must not exist.</param>
     public sealed record Config(string Key, long? Tag) : TransactionCondition;
 
-    /// <summary>The leader of a term leads.</summary>
+    /// <summary>The leader of the given term is still the leader.</summary>
     /// <param name="Name">The election.</param>
     /// <param name="Term">The term.</param>
     public sealed record Election(string Name, long Term) : TransactionCondition;
 }
 
-/// <summary>One of the things that a transaction does. Each means what it means alone.</summary>
+/// <summary>One operation of a transaction. It has the same semantics as the corresponding standalone call.</summary>
 public abstract record TransactionOperation
 {
     private TransactionOperation() { }
 
-    /// <summary>About how many bytes it writes.</summary>
+    /// <summary>The approximate number of bytes that the operation writes.</summary>
     internal virtual long Bytes => 0;
 
-    /// <summary>See <see cref="Counters.IncrementAsync"/>.</summary>
+    /// <summary>See <see cref="CounterRecipe.IncrementAsync"/>.</summary>
     public sealed record Increment(string Name, IncrementOptions Options) : TransactionOperation;
 
-    /// <summary>See <see cref="Counters.SetAsync"/>.</summary>
+    /// <summary>See <see cref="CounterRecipe.SetAsync"/>.</summary>
     public sealed record SetCounter(string Name, long Value) : TransactionOperation;
 
-    /// <summary>See <see cref="Queues.EnqueueAsync"/>.</summary>
+    /// <summary>See <see cref="QueueRecipe.EnqueueAsync"/>.</summary>
     public sealed record Enqueue(string Queue, IReadOnlyList<NewMessage> Messages) : TransactionOperation
     {
         internal override long Bytes => Messages.Sum(message => (long)message.Body.Length);
     }
 
-    /// <summary>See <see cref="Queues.AckAsync"/>; refused if one of the leases has ended.</summary>
+    /// <summary>See <see cref="QueueRecipe.AckAsync"/>. Rejected if any of the leases has ended.</summary>
     public sealed record Ack(string Queue, IReadOnlyList<string> LeaseIds) : TransactionOperation;
 
-    /// <summary>See <see cref="Configuration.PutAsync"/>.</summary>
+    /// <summary>See <see cref="ConfigurationRecipe.PutAsync"/>.</summary>
     public sealed record PutConfig(string Key, NewConfig Value) : TransactionOperation
     {
         internal override long Bytes => Value.Pieces?.Forms.Length ?? Value.Body.Length;
     }
 
-    /// <summary>See <see cref="Configuration.RemoveAsync"/>.</summary>
+    /// <summary>See <see cref="ConfigurationRecipe.RemoveAsync"/>.</summary>
     public sealed record DeleteConfig(string Key) : TransactionOperation;
 
-    /// <summary>Ends a lease, whatever it is on; not one on a message.</summary>
+    /// <summary>Releases a lease of any kind except a message lease.</summary>
     public sealed record Release(string LeaseId) : TransactionOperation;
 
-    /// <summary>See <see cref="Fences.PassAsync"/>.</summary>
+    /// <summary>See <see cref="FenceRecipe.PassAsync"/>.</summary>
     public sealed record Pass(string Resource, long FencingToken) : TransactionOperation;
 
-    /// <summary>Reads a state as it is at that place in the transaction. Locks can be read only among nothing but reads.</summary>
+    /// <summary>Reads a resource, including the effects of earlier operations. Locks can be read only in a read-only transaction.</summary>
     public sealed record Read(ReadKind Kind, string Name) : TransactionOperation;
 }
 
@@ -83,27 +88,27 @@ public enum ReadKind
     Lock,
 }
 
-/// <summary>The answer to a transaction: <see cref="Done"/> or <see cref="Refused"/>.</summary>
+/// <summary>The result of a transaction: <see cref="Done"/> or <see cref="Rejected"/>.</summary>
 public abstract record TransactionAnswer
 {
     private TransactionAnswer() { }
 
-    /// <summary>All operations were done.</summary>
+    /// <summary>All operations of the selected branch were applied.</summary>
     /// <param name="Succeeded">Whether the conditions held.</param>
-    /// <param name="Results">What each operation tells.</param>
+    /// <param name="Results">One result per operation, in order.</param>
     public sealed record Done(bool Succeeded, IReadOnlyList<OperationResult> Results) : TransactionAnswer;
 
-    /// <summary>One operation was refused, and so nothing was done.</summary>
-    /// <param name="Index">Which.</param>
+    /// <summary>One operation was rejected, so none was applied.</summary>
+    /// <param name="Index">The index of the operation in its branch.</param>
     /// <param name="Operation">The operation.</param>
-    /// <param name="Result">Why.</param>
-    public sealed record Refused(int Index, TransactionOperation Operation, OperationResult Result) : TransactionAnswer;
+    /// <param name="Result">The result that contains the reason.</param>
+    public sealed record Rejected(int Index, TransactionOperation Operation, OperationResult Result) : TransactionAnswer;
 }
 
-/// <summary>Why an operation was refused.</summary>
-public enum OperationRefusal
+/// <summary>Why an operation was rejected.</summary>
+public enum OperationRejection
 {
-    /// <summary>It was not.</summary>
+    /// <summary>The operation was not rejected.</summary>
     None,
 
     /// <summary>A counter would leave its range; <see cref="OperationResult.Value"/> is the present value.</summary>
@@ -112,7 +117,7 @@ public enum OperationRefusal
     /// <summary>A lease has ended.</summary>
     LeaseLost,
 
-    /// <summary>A queue has no room.</summary>
+    /// <summary>The queue is full.</summary>
     QueueFull,
 
     /// <summary>A higher token has passed; <see cref="OperationResult.Value"/> is the highest.</summary>
@@ -121,15 +126,15 @@ public enum OperationRefusal
     /// <summary>There is nothing to remove.</summary>
     NotFound,
 
-    /// <summary>What was read is too large to be recorded with the request.</summary>
+    /// <summary>The transaction's data is too large to be stored in an idempotency record.</summary>
     TooLarge,
 }
 
-/// <summary>What one operation of a transaction tells. Members that it has nothing to do with are null.</summary>
+/// <summary>The result of one operation. Properties that do not apply to the operation are null.</summary>
 public sealed record OperationResult
 {
-    /// <summary>Why it was refused.</summary>
-    public OperationRefusal Refusal { get; init; }
+    /// <summary>Why the operation was rejected, if it was.</summary>
+    public OperationRejection Rejection { get; init; }
 
     /// <summary>The value of a counter, or the highest token of a fence.</summary>
     public long? Value { get; init; }
@@ -137,13 +142,13 @@ public sealed record OperationResult
     /// <summary>The value of a counter before an increment.</summary>
     public long? Previous { get; init; }
 
-    /// <summary>The messages that were put into a queue.</summary>
+    /// <summary>The ids of the enqueued messages.</summary>
     public IReadOnlyList<string>? MessageIds { get; init; }
 
     /// <summary>A configuration key; null if there is none.</summary>
     public ConfigState? Config { get; init; }
 
-    /// <summary>Its body, if it was read.</summary>
+    /// <summary>The body of the configuration key, if it was read.</summary>
     public ReadOnlyMemory<byte>? Body { get; init; }
 
     /// <summary>A lock.</summary>
@@ -153,20 +158,20 @@ public sealed record OperationResult
     /// <summary>The version of a counter.</summary>
     public long Version { get; init; }
 
-    /// <summary>When a counter was changed last; for people to read.</summary>
+    /// <summary>The time of a counter's last change. Informational only.</summary>
     public DateTimeOffset ModifiedAt { get; init; }
 
-    /// <summary>Whether it has changed while it was read.</summary>
+    /// <summary>Whether the resource changed between the reads that make up this result, so that the transaction must read again.</summary>
     [JsonIgnore]
     internal bool IsOutdated { get; init; }
 
-    /// <summary>The ids of messages, which are known only when the transaction is made.</summary>
+    /// <summary>Returns the message ids, which are not assigned until the write is built.</summary>
     [JsonIgnore]
     internal Func<IReadOnlyList<string>>? Ids { get; init; }
 
     internal OperationResult Settled() => Ids is null ? this : this with { MessageIds = Ids(), Ids = null };
 
-    /// <summary>The same with the transaction's number and time, wherever the transaction made the state.</summary>
+    /// <summary>Fills in the transaction's zxid and commit time for resources that the transaction itself changed.</summary>
     internal OperationResult At(long zxid, long atMs) =>
         this with
         {
@@ -176,7 +181,7 @@ public sealed record OperationResult
         };
 }
 
-/// <summary>What is recorded of a transaction under a key.</summary>
+/// <summary>The outcome of a transaction, as stored in its idempotency record.</summary>
 internal sealed record StoredTransaction(bool Succeeded, IReadOnlyList<OperationResult> Results);
 
 [JsonSourceGenerationOptions(

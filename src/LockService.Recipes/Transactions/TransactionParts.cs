@@ -1,35 +1,62 @@
-using LockService.Recipes.Engine;
-using LockService.Recipes.Leases;
-using LockService.Recipes.Queueing.Deliveries;
-using LockService.Recipes.Queueing.Enqueueing;
-using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Fences;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Enqueueing;
+using LockService.Recipes.Store.Reads;
 
-namespace LockService.Recipes;
+namespace LockService.Recipes.Transactions;
 
-/// <summary>The parts of one transaction: one for each resource, however many operations and conditions are about it.</summary>
+/// <summary>Maps the conditions and operations of one transaction to its participants, one participant per resource.</summary>
 internal sealed class TransactionParts
 {
-    private readonly LeaseServices _services;
-    private readonly Counters _counters;
-    private readonly Fences _fences;
-    private readonly Configuration _configuration;
-    private readonly Queues _queues;
+    private readonly LeaseParticipantFactory _leaseParticipants;
+    private readonly LeaseStore _leaseStore;
+    private readonly LeaseReader _leaseReader;
+    private readonly StoreReader _store;
+    private readonly BatchedReads _reads;
+    private readonly CoordinationOptions _options;
+    private readonly CounterRecipe _counters;
+    private readonly FenceRecipe _fences;
+    private readonly ConfigurationRecipe _configuration;
+    private readonly QueueRecipe _queues;
     private readonly IReadOnlyDictionary<string, IReadOnlyList<LockMember>> _locks;
     private readonly Dictionary<string, TransactionParticipant> _parts = [];
-    private readonly Dictionary<TransactionOperation.Enqueue, EnqueueCall> _enqueues = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<TransactionOperation.Enqueue, PendingEnqueue> _enqueues = new(ReferenceEqualityComparer.Instance);
 
     internal TransactionParts(
-        LeaseServices services,
-        Counters counters,
-        Fences fences,
-        Configuration configuration,
-        Queues queues,
+        LeaseParticipantFactory leaseParticipants,
+        LeaseStore leaseStore,
+        LeaseReader leaseReader,
+        StoreReader store,
+        BatchedReads reads,
+        CoordinationOptions options,
+        CounterRecipe counters,
+        FenceRecipe fences,
+        ConfigurationRecipe configuration,
+        QueueRecipe queues,
         IReadOnlyList<TransactionOperation> operations,
         IReadOnlyDictionary<string, IReadOnlyList<LockMember>> locks
     )
     {
-        (_services, _counters, _fences, _configuration, _queues, _locks) = (services, counters, fences, configuration, queues, locks);
-        // Releases first: they have more to prepare than whatever else is about the same lease.
+        _leaseParticipants = leaseParticipants;
+        _leaseStore = leaseStore;
+        _leaseReader = leaseReader;
+        _store = store;
+        _reads = reads;
+        _options = options;
+        (_counters, _fences, _configuration, _queues, _locks) = (counters, fences, configuration, queues, locks);
+        // Releases come first, because the first use of a lease creates its participant, and only a release enlists the lease's queues.
         foreach (TransactionOperation operation in operations.OrderBy(one => one is not TransactionOperation.Release))
         {
             Prepare(operation, operations);
@@ -61,10 +88,10 @@ internal sealed class TransactionParts
         condition switch
         {
             TransactionCondition.Lease(var leaseId) => Holder(leaseId)?.IsHeld() == true,
-            TransactionCondition.Counter counter => Counter(counter.Name).Look().Content is { } value
+            TransactionCondition.Counter counter => Counter(counter.Name).Read().Content is { } value
                 && value >= counter.AtLeast
                 && value <= counter.AtMost,
-            TransactionCondition.Config config => Config(config.Key).Look() is var key
+            TransactionCondition.Config config => Config(config.Key).Read() is var key
                 && (config.Tag is null ? key.Content is null : key.Content is not null && key.Zxid == config.Tag),
             TransactionCondition.Election election => Election(election.Name).IsTerm(election.Term),
             _ => throw new InvalidOperationException($"Unknown condition {condition.GetType()}."),
@@ -75,10 +102,10 @@ internal sealed class TransactionParts
         switch (operation)
         {
             case TransactionOperation.Increment increment:
-                Applied<long?, CounterOutcome> sum = Counter(increment.Name).Apply(increment.Options.ApplyTo);
+                Decision<long?, CounterOutcome> sum = Counter(increment.Name).Apply(increment.Options.ApplyTo);
                 return new OperationResult
                 {
-                    Refusal = sum.IsEffective ? default : OperationRefusal.OutOfRange,
+                    Rejection = sum.IsEffective ? default : OperationRejection.OutOfRange,
                     Value = sum.Outcome.Value,
                     Previous = sum.Outcome.Previous,
                 };
@@ -86,29 +113,29 @@ internal sealed class TransactionParts
                 Counter(set.Name).Apply(_ => new(true, set.Value, default));
                 return new OperationResult { Value = set.Value };
             case TransactionOperation.Pass pass:
-                Applied<long?, CounterOutcome> highest = Fence(pass.Resource).Apply(fence => Fences.Pass(fence, pass.FencingToken));
+                Decision<long?, CounterOutcome> highest = Fence(pass.Resource).Apply(fence => FenceRecipe.Pass(fence, pass.FencingToken));
                 return new OperationResult
                 {
-                    Refusal = highest.IsEffective ? default : OperationRefusal.StaleToken,
+                    Rejection = highest.IsEffective ? default : OperationRejection.StaleToken,
                     Value = highest.Outcome.Value,
                 };
             case TransactionOperation.Enqueue enqueue:
-                EnqueueCall call = _enqueues[enqueue];
+                PendingEnqueue call = _enqueues[enqueue];
                 return new OperationResult
                 {
-                    Refusal = Enqueues(enqueue.Queue).TryEnqueue(call) ? default : OperationRefusal.QueueFull,
+                    Rejection = Enqueues(enqueue.Queue).TryEnqueue(call) ? default : OperationRejection.QueueFull,
                     Ids = () => call.Ids,
                 };
             case TransactionOperation.Ack ack:
-                return new OperationResult { Refusal = TryAck(ack) ? default : OperationRefusal.LeaseLost };
+                return new OperationResult { Rejection = TryAck(ack) ? default : OperationRejection.LeaseLost };
             case TransactionOperation.Release(var leaseId):
-                return new OperationResult { Refusal = TryRelease(leaseId) ? default : OperationRefusal.LeaseLost };
+                return new OperationResult { Rejection = TryRelease(leaseId) ? default : OperationRejection.LeaseLost };
             case TransactionOperation.PutConfig put:
                 return Put(put.Key, put.Value);
             case TransactionOperation.DeleteConfig(var key):
-                bool exists = Config(key).Look().Content is not null;
+                bool exists = Config(key).Read().Content is not null;
                 Config(key).Remove();
-                return new OperationResult { Refusal = exists ? default : OperationRefusal.NotFound };
+                return new OperationResult { Rejection = exists ? default : OperationRejection.NotFound };
             case TransactionOperation.Read(var kind, var name):
                 return Read(kind, name);
             default:
@@ -121,10 +148,10 @@ internal sealed class TransactionParts
         string? boundTo = null;
         if (value.LeaseId is { } leaseId && (boundTo = Holder(leaseId)?.Bind(Config(key))) is null)
         {
-            return new OperationResult { Refusal = OperationRefusal.LeaseLost };
+            return new OperationResult { Rejection = OperationRejection.LeaseLost };
         }
 
-        return new OperationResult { Config = Configuration.StateOf(key, Config(key).Put(value, boundTo), 0) };
+        return new OperationResult { Config = ConfigurationRecipe.StateOf(key, Config(key).Put(value, boundTo), 0) };
     }
 
     private bool TryAck(TransactionOperation.Ack ack)
@@ -136,7 +163,7 @@ internal sealed class TransactionParts
 
         if (_parts.ContainsKey(EnqueuesAt(ack.Queue)))
         {
-            Enqueues(ack.Queue).MakeRoom(ack.LeaseIds.Count);
+            Enqueues(ack.Queue).AddCapacity(ack.LeaseIds.Count);
         }
 
         return true;
@@ -149,7 +176,7 @@ internal sealed class TransactionParts
             return false;
         }
 
-        foreach (ConfigPart key in _parts.Values.OfType<ConfigPart>().Where(key => key.EndWith(holder.Resource)))
+        foreach (ConfigParticipant key in _parts.Values.OfType<ConfigParticipant>().Where(key => key.EndWith(holder.Resource)))
         {
             holder.Leave(key);
         }
@@ -166,7 +193,7 @@ internal sealed class TransactionParts
 
         if (kind == ReadKind.Counter)
         {
-            DocumentNode<long?> counter = Counter(name).Look();
+            DocumentNode<long?> counter = Counter(name).Read();
             return new OperationResult
             {
                 Value = counter.Content,
@@ -175,12 +202,12 @@ internal sealed class TransactionParts
             };
         }
 
-        ConfigPart config = Config(name);
-        DocumentNode<ConfigKey?> key = config.Look();
+        ConfigParticipant config = Config(name);
+        DocumentNode<ConfigKey?> key = config.Read();
         return key.Content is { } content
             ? new OperationResult
             {
-                Config = Configuration.StateOf(name, content.Newest, key.Zxid ?? 0),
+                Config = ConfigurationRecipe.StateOf(name, content.Newest, key.Zxid ?? 0),
                 Body = config.NewestBody,
                 IsOutdated = config.NewestBody is null && content.Newest.PiecesBytes is null,
             }
@@ -201,7 +228,7 @@ internal sealed class TransactionParts
                 Fence(pass.Resource);
                 break;
             case TransactionOperation.Enqueue enqueue:
-                _enqueues[enqueue] = Enqueues(enqueue.Queue).Want(enqueue.Messages);
+                _enqueues[enqueue] = Enqueues(enqueue.Queue).Prepare(enqueue.Messages);
                 break;
             case TransactionOperation.Ack ack:
                 Acks(
@@ -231,37 +258,41 @@ internal sealed class TransactionParts
         }
     }
 
-    private DocumentParticipant<long?, CounterOutcome> Counter(string name) => PartOf($"counter {name}", () => _counters.Borrow(name));
+    private DocumentParticipant<long?, CounterOutcome> Counter(string name) => PartOf($"counter {name}", () => _counters.Enlist(name));
 
-    private DocumentParticipant<long?, CounterOutcome> Fence(string name) => PartOf($"fence {name}", () => _fences.Borrow(name));
+    private DocumentParticipant<long?, CounterOutcome> Fence(string name) => PartOf($"fence {name}", () => _fences.Enlist(name));
 
-    private ConfigPart Config(string key) => PartOf($"config {key}", () => _configuration.Borrow(key));
+    private ConfigParticipant Config(string key) => PartOf($"config {key}", () => _configuration.Enlist(key));
 
     private static string EnqueuesAt(string queue) => $"enqueue {queue}";
 
-    private EnqueuePart Enqueues(string queue) => PartOf(EnqueuesAt(queue), () => _queues.EnqueuePart(queue));
+    private EnqueueParticipant Enqueues(string queue) => PartOf(EnqueuesAt(queue), () => _queues.EnlistEnqueue(queue));
 
-    private AckPart Acks(string queue, IReadOnlyList<string> leaseIds) => PartOf($"ack {queue}", () => _queues.AckPart(queue, leaseIds));
+    private AckParticipant Acks(string queue, IReadOnlyList<string> leaseIds) =>
+        PartOf($"ack {queue}", () => _queues.EnlistAck(queue, leaseIds));
 
-    private TermPart Election(string name) =>
-        PartOf($"election {name}", () => new TermPart(_services, _services.Of(LeaseKind.Election)[name]));
+    private TermParticipant Election(string name) =>
+        PartOf($"election {name}", () => new TermParticipant(_leaseStore, _leaseStore.Of(LeaseKind.Election)[name]));
 
-    private LockPart Lock(string name) => PartOf($"lock {name}", () => new LockPart(_services, _services.Of(LeaseKind.Lock)[name]));
+    private LockParticipant Lock(string name) =>
+        PartOf($"lock {name}", () => new LockParticipant(_leaseStore, _leaseReader, _store, _reads, _leaseStore.Of(LeaseKind.Lock)[name]));
 
-    /// <summary>Null if the text cannot be a lease id. A lease that some operation releases is asked for with that first.</summary>
-    private LeasePart? Holder(string leaseId, bool isReleased = false) =>
-        Lease.Parse(_services.Options.Root, leaseId) is { } lease
-            ? PartOf($"lease {lease.Path}", () => new LeasePart(_services, lease, isReleased ? QueuesOf(lease) : []))
+    /// <summary>
+    /// Returns the participant for a lease; null if the id is malformed. For a released lease, the first call must say so.
+    /// </summary>
+    private LeaseParticipant? Holder(string leaseId, bool isReleased = false) =>
+        Lease.Parse(_options.Root, leaseId) is { } lease
+            ? PartOf($"lease {lease.Path}", () => _leaseParticipants.Create(lease, isReleased ? QueuesOf(lease) : []))
             : null;
 
-    /// <summary>The queues of all that a lease is on.</summary>
+    /// <summary>The participants for the queues of all resources that the lease holds.</summary>
     private DocumentParticipant<LeaseQueue?, bool>[] QueuesOf(Lease lease) =>
         lease.Resource.Kind == LeaseKind.Group
             ? []
             :
             [
                 .. (_locks.GetValueOrDefault(lease.Id)?.Select(one => one.Name) ?? [lease.Resource.Name]).Select(name =>
-                    PartOf($"queue {lease.Resource.Kind.Folder} {name}", () => _services.Of(lease.Resource.Kind).Queues.Borrow(name))
+                    PartOf($"queue {lease.Resource.Kind.Folder} {name}", () => _leaseStore.Of(lease.Resource.Kind).Queues.Enlist(name))
                 ),
             ];
 

@@ -1,21 +1,24 @@
 namespace LockService.ZooKeeper.Protocol;
 
-/// <summary>The prefix between a client's paths and the server's. Purely client side; the node is not created by it.</summary>
+/// <summary>
+/// Translates between the client's paths and the server's. The chroot is purely a client-side prefix; its znode is not created
+/// automatically.
+/// </summary>
 internal readonly struct Chroot(string prefix)
 {
-    /// <summary>The server's path of a client's path; the client's "/" is the chroot itself.</summary>
+    /// <summary>Converts a client path to a server path. "/" maps to the chroot znode.</summary>
     internal string Apply(string path) =>
         prefix.Length == 0 ? path
         : path == "/" ? prefix
         : prefix + path;
 
     /// <summary>
-    /// The server's form of a text that is not the path of a node: a prefix of paths, or the path of a sequential node before it has
-    /// its number. Here "/" is the beginning of a child's path, and not the chroot.
+    /// Like <see cref="Apply"/>, but for a partial path: a search prefix, or a sequential znode's path before its number is appended. Here
+    /// "/" is the start of a child's path, so the trailing slash is kept.
     /// </summary>
     internal string ApplyToPrefix(string path) => prefix + path;
 
-    /// <summary>The client's path of a server's path.</summary>
+    /// <summary>Converts a server path to a client path. A path outside the chroot is returned unchanged.</summary>
     internal string Strip(string serverPath) =>
         prefix.Length == 0 || !serverPath.StartsWith(prefix, StringComparison.Ordinal) ? serverPath
         : serverPath.Length == prefix.Length ? "/"

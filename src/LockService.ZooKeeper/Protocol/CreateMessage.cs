@@ -1,8 +1,7 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// create2 (15), createContainer (19): ustring path, buffer data, vector<ACL> acl, int flags
-// createTTL (21): the same, then long ttl
-// reply: ustring path, Stat
+// create2 (15), createContainer (19): ustring path, buffer data, vector<ACL> acl, int flags; createTTL (21) appends long ttl. Reply:
+// ustring path, Stat
 internal readonly struct CreateMessage(
     Chroot chroot,
     string path,
@@ -18,7 +17,10 @@ internal readonly struct CreateMessage(
 
     public CreatedNode ReadFrom(ref JuteReader reader) => new(chroot.Strip(reader.ReadString()), reader.ReadStat());
 
-    /// <summary>A container made with create or create2 would silently be a plain node; one with a TTL is refused there.</summary>
+    /// <summary>
+    /// Containers and TTL znodes need their own opcodes. With create2, the server silently creates a plain znode instead of a container,
+    /// and rejects a TTL mode.
+    /// </summary>
     internal static OpCode OpCodeOf(CreateMode mode) =>
         mode switch
         {

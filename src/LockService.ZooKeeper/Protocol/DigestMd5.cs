@@ -5,8 +5,8 @@ using System.Text;
 namespace LockService.ZooKeeper.Protocol;
 
 /// <summary>
-/// The client's side of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper uses it: algorithm md5-sess, quality of protection auth, and realm, host
-/// and service by the same fixed names everywhere. Both sides prove that they know the password; neither sends it.
+/// The client side of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper uses it: algorithm <c>md5-sess</c>, quality of protection <c>auth</c>, and
+/// fixed realm, host and service names. Both sides prove that they know the password without sending it.
 /// </summary>
 internal sealed class DigestMd5
 {
@@ -16,10 +16,10 @@ internal sealed class DigestMd5
     private readonly string _nonce;
     private readonly string _clientNonce;
 
-    /// <param name="user">Who logs in.</param>
+    /// <param name="user">The credentials to authenticate with.</param>
     /// <param name="challenge">The server's first token: <c>realm="zk-sasl-md5",nonce="...",charset=utf-8,algorithm=md5-sess</c>.</param>
-    /// <param name="clientNonce">Never to be used twice.</param>
-    /// <exception cref="ProtocolException">The challenge asks for something else.</exception>
+    /// <param name="clientNonce">A random value that must never be reused.</param>
+    /// <exception cref="ProtocolException">The challenge is malformed or requires an unsupported algorithm.</exception>
     internal DigestMd5(UserPassword user, ReadOnlySpan<byte> challenge, string clientNonce)
     {
         Dictionary<string, string> directives = Parse(Encoding.UTF8.GetString(challenge));
@@ -42,7 +42,7 @@ internal sealed class DigestMd5
 
     internal static string NewNonce() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
-    /// <summary>The client's second token.</summary>
+    /// <summary>Builds the client's response to the challenge.</summary>
     internal byte[] Response() =>
         Encoding.ASCII.GetBytes(
             $"charset=utf-8,username=\"{Quoted(_user.User)}\",realm=\"{Quoted(_realm)}\",nonce=\"{Quoted(_nonce)}\",nc=00000001,"
@@ -59,7 +59,7 @@ internal sealed class DigestMd5
     [SuppressMessage(
         "Security",
         "CA5351:Do Not Use Broken Cryptographic Algorithms",
-        Justification = "The mechanism demands it; TLS protects it."
+        Justification = "DIGEST-MD5 requires MD5. Use TLS to protect the exchange."
     )]
     private static byte[] Hash(ReadOnlySpan<byte> bytes) => MD5.HashData(bytes);
 
@@ -70,7 +70,10 @@ internal sealed class DigestMd5
     private static string Quoted(string text) =>
         text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
 
-    /// <summary>The proof over one direction's text (A2): section 2.1.2.1 of the RFC.</summary>
+    /// <summary>
+    /// Computes the response value of RFC 2831, section 2.1.2.1. <paramref name="direction"/> is the RFC's A2, which differs between client
+    /// and server.
+    /// </summary>
     private string Proof(string direction)
     {
         byte[] secret = Hash(Encoding.UTF8.GetBytes($"{_user.User}:{_realm}:{_user.Password}"));
@@ -78,7 +81,9 @@ internal sealed class DigestMd5
         return HexHash($"{HexHash(session)}:{_nonce}:00000001:{_clientNonce}:auth:{HexHash(direction)}");
     }
 
-    /// <summary>Reads <c>name=value</c> and <c>name="value"</c>, separated by commas; a backslash quotes the next character.</summary>
+    /// <summary>
+    /// Parses comma-separated <c>name=value</c> and <c>name="value"</c> directives. Inside quotes, a backslash escapes the next character.
+    /// </summary>
     private static Dictionary<string, string> Parse(string text)
     {
         var directives = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);

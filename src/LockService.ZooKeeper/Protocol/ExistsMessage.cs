@@ -19,6 +19,8 @@ internal readonly struct ExistsMessage(string serverPath, Func<bool>? asksForWat
         return error == ErrorCode.NoNode;
     }
 
-    /// <summary>The result decides: on a missing node the server keeps the watch as one that waits for the creation.</summary>
+    /// <summary>
+    /// If the znode is missing, the server registers an exist watch, which fires on creation. Otherwise it registers a data watch.
+    /// </summary>
     public WatchKind? KeptWatch(ErrorCode error) => error == ErrorCode.NoNode ? WatchKind.Exist : WatchKind.Data;
 }

@@ -1,7 +1,7 @@
 namespace LockService.ZooKeeper.Protocol;
 
-/// <summary>One request of the protocol together with how its reply is read.</summary>
-/// <typeparam name="TReply">What the caller gets.</typeparam>
+/// <summary>One operation of the wire protocol: encodes the request and decodes its reply.</summary>
+/// <typeparam name="TReply">The type of the decoded reply.</typeparam>
 internal interface IMessage<TReply>
 {
     OpCode Op { get; }
@@ -10,14 +10,18 @@ internal interface IMessage<TReply>
 
     TReply ReadFrom(ref JuteReader reader);
 
-    /// <summary>Turns an error that is an expected answer of this operation into a reply.</summary>
+    /// <summary>
+    /// Converts an error that is a normal result of this operation, such as NoNode for a read, into a reply. Returns false for real errors.
+    /// </summary>
     bool TryReadError(ErrorCode error, out TReply reply)
     {
         reply = default!;
         return false;
     }
 
-    /// <summary>The table in which the server keeps the watch that this request set, if it set one.</summary>
+    /// <summary>
+    /// The kind of watch that the server registered for this request, given the reply's error code. Null if it registered none.
+    /// </summary>
     WatchKind? KeptWatch(ErrorCode error) => null;
 }
 
@@ -25,8 +29,8 @@ internal interface IMessage<TReply>
 internal readonly struct Nothing;
 
 /// <summary>
-/// The lists of setWatches2, in its order: a watch that exists() set on a missing node is of another kind than one on data. The
-/// first three are one-shot and all that setWatches knows.
+/// The watch lists of a setWatches2 request, in wire order. <c>Exist</c> is a watch that <c>exists</c> set on a missing znode. The first
+/// three kinds are one-shot, and are the only ones that the older setWatches supports.
 /// </summary>
 internal enum WatchKind
 {

@@ -4,11 +4,11 @@ using System.Text;
 namespace LockService.ZooKeeper.Protocol;
 
 /// <summary>
-/// Reads jute's binary encoding from one frame. Every length is checked against what is left before anything is allocated. Unknown
-/// trailing bytes are left alone: records grow at their end only.
+/// Decodes one frame in jute, ZooKeeper's binary encoding. Every length is checked against the remaining bytes before anything is
+/// allocated. Trailing bytes are ignored, because newer versions may append fields to a record.
 /// </summary>
-/// <param name="frame">The bytes.</param>
-/// <param name="isLenient">Whether any negative length of a vector means null, as it does for ZooKeeper's servers.</param>
+/// <param name="frame">The frame's contents, without the length prefix.</param>
+/// <param name="isLenient">If true, any negative vector length means null, as in Apache ZooKeeper's server. Otherwise only -1 does.</param>
 internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
 {
     private ReadOnlySpan<byte> _rest = frame;
@@ -21,14 +21,21 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
 
     internal long ReadLong() => BinaryPrimitives.ReadInt64BigEndian(Take(sizeof(long)));
 
-    /// <summary>A buffer; null (-1) reads as empty.</summary>
+    /// <summary>Reads a buffer. Null (length -1) is returned as empty.</summary>
     internal byte[] ReadBuffer()
     {
         int length = ReadInt();
         return length <= 0 ? CheckNull(length) : Take(length).ToArray();
     }
 
-    /// <summary>A buffer for which null (-1) and empty are different values, as they are for the data of a node.</summary>
+    /// <summary>Reads a buffer, or the UTF-8 bytes of a string, without copying. Null (length -1) is returned as empty.</summary>
+    internal ReadOnlySpan<byte> ReadSpan()
+    {
+        int length = ReadInt();
+        return length <= 0 ? CheckNull(length) : Take(length);
+    }
+
+    /// <summary>Reads a buffer and preserves the difference between null and empty, which matters for znode data.</summary>
     internal byte[]? ReadNullableBuffer()
     {
         int length = ReadInt();
@@ -37,7 +44,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
             : Take(length).ToArray();
     }
 
-    /// <summary>Skips these bytes if they come next.</summary>
+    /// <summary>Consumes <paramref name="expected"/> and returns true if the input continues with those bytes.</summary>
     internal bool TrySkip(ReadOnlySpan<byte> expected)
     {
         if (!_rest.StartsWith(expected))
@@ -49,7 +56,9 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
         return true;
     }
 
-    /// <summary>A string; null (-1) reads as empty. Decoded leniently, since servers write surrogates one by one.</summary>
+    /// <summary>
+    /// Reads a string. Null (length -1) is returned as empty. Invalid UTF-8 is tolerated, because servers encode surrogate pairs as CESU-8.
+    /// </summary>
     internal string ReadString()
     {
         int length = ReadInt();
@@ -62,7 +71,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
         return Encoding.UTF8.GetString(Take(length));
     }
 
-    /// <summary>The path of a request, which cannot be null.</summary>
+    /// <summary>Reads the path of a request, and throws if it is null.</summary>
     internal string ReadPath() =>
         _rest.StartsWith<byte>([0xff, 0xff, 0xff, 0xff]) ? throw new ProtocolException("null instead of a path") : ReadString();
 
@@ -90,8 +99,8 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
         return acl;
     }
 
-    /// <summary>The length of a vector; null (-1) reads as empty.</summary>
-    /// <param name="smallestItem">The bytes that each item takes at least.</param>
+    /// <summary>Reads the length of a vector. Null (-1) is returned as 0.</summary>
+    /// <param name="smallestItem">The minimum encoded size of one item, used to reject a count that cannot fit in the frame.</param>
     internal int ReadCount(int smallestItem)
     {
         int count = ReadInt();
@@ -103,7 +112,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
 
     internal Stat ReadStat()
     {
-        // Most replies end with one: a single check instead of eleven.
+        // Most replies end with a stat, so do one bounds check instead of one for each of its eleven fields.
         ReadOnlySpan<byte> stat = Take(6 * sizeof(long) + 5 * sizeof(int));
         return new Stat(
             BinaryPrimitives.ReadInt64BigEndian(stat),

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace LockService.ZooKeeper.Protocol;
 
-/// <summary>Writes jute's binary encoding (big endian, length-prefixed) into one growing, pooled buffer.</summary>
+/// <summary>Encodes jute, ZooKeeper's big-endian, length-prefixed binary format, into a pooled buffer that grows as needed.</summary>
 internal sealed class JuteWriter : IDisposable
 {
     private const int LargestKept = 256 * 1024;
@@ -22,7 +22,7 @@ internal sealed class JuteWriter : IDisposable
         Length = 0;
     }
 
-    /// <summary>Starts again; an unusually large buffer is given back.</summary>
+    /// <summary>Empties the writer, and returns an unusually large buffer to the pool.</summary>
     internal void Clear()
     {
         Length = 0;
@@ -33,7 +33,7 @@ internal sealed class JuteWriter : IDisposable
         }
     }
 
-    /// <summary>Leaves room for a frame's length; returns where it is for <see cref="EndFrame"/>.</summary>
+    /// <summary>Reserves the frame's length prefix and returns its offset, for <see cref="EndFrame"/>.</summary>
     internal int BeginFrame()
     {
         int start = Length;
@@ -41,7 +41,7 @@ internal sealed class JuteWriter : IDisposable
         return start;
     }
 
-    /// <summary>Fills in the frame's length and returns it (without the four bytes of the length itself).</summary>
+    /// <summary>Fills in the length prefix and returns the frame's length, excluding the prefix.</summary>
     internal int EndFrame(int start)
     {
         int length = Length - start - sizeof(int);
@@ -49,7 +49,7 @@ internal sealed class JuteWriter : IDisposable
         return length;
     }
 
-    /// <summary>Takes back everything written since <paramref name="length"/>.</summary>
+    /// <summary>Discards everything written after offset <paramref name="length"/>.</summary>
     internal void Rewind(int length) => Length = length;
 
     internal void WriteBool(bool value) => Take(1)[0] = value ? (byte)1 : (byte)0;
@@ -64,10 +64,10 @@ internal sealed class JuteWriter : IDisposable
         value.CopyTo(Take(value.Length));
     }
 
-    /// <summary>Bytes as they are, without a length.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     internal void WriteRaw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
 
-    /// <summary>A buffer for which null and empty are different values.</summary>
+    /// <summary>Writes a buffer, encoding null as length -1.</summary>
     internal void WriteNullableBuffer(byte[]? value)
     {
         if (value is null)
@@ -97,7 +97,7 @@ internal sealed class JuteWriter : IDisposable
 
     internal void WriteString(ReadOnlySpan<char> value)
     {
-        // Room for the worst case, then what was not needed is given back: one pass over the text instead of two.
+        // Reserve the worst-case size and trim afterwards, which avoids a separate pass to count the bytes.
         int start = Length;
         Span<byte> room = Take(sizeof(int) + Encoding.UTF8.GetMaxByteCount(value.Length));
         int bytes = Encoding.UTF8.GetBytes(value, room[sizeof(int)..]);

@@ -1,16 +1,17 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// MultiHeader: int type, bool done, int err. Before each part, with done=0; the last one, with type -1 and done=1, ends the list
+// MultiHeader: int type, bool done, int err. It precedes each operation of a multi with done=0. A header with type -1 and done=1 ends the
+// list.
 internal static class MultiHeader
 {
     internal static void Write(JuteWriter writer, OpCode type) => Write(writer, type, done: false);
 
     internal static void WriteEnd(JuteWriter writer) => Write(writer, OpCode.Error, done: true);
 
-    /// <summary>Before the reply to a part.</summary>
+    /// <summary>Writes the header that precedes a successful operation's result.</summary>
     internal static void WriteResult(JuteWriter writer, OpCode type) => Write(writer, type, done: false, ErrorCode.Ok);
 
-    /// <summary>The whole reply to a part that failed, or was not tried, or is taken back.</summary>
+    /// <summary>Writes the complete result of an operation that failed, was not attempted, or was rolled back.</summary>
     internal static void WriteError(JuteWriter writer, ErrorCode error)
     {
         Write(writer, OpCode.Error, done: false, error);

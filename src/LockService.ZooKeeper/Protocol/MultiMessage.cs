@@ -1,7 +1,9 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// multi (14): for each part MultiHeader (int type, bool done=0, int err=-1) and the part's request; last MultiHeader(-1, 1, -1)
-// reply: for each part MultiHeader and the part's reply; a failed multi has header error 0 and every part of type -1 with its code
+// multi (14): for each operation a MultiHeader and the operation's request, then MultiHeader(-1, 1, -1).
+//
+// Reply: for each operation a MultiHeader and the operation's reply. If the multi failed, the reply header's error is still 0, and every
+// result has type -1 and an error code.
 internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : IMessage<TransactionResult>
 {
     public OpCode Op => OpCode.Multi;
@@ -72,10 +74,12 @@ internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : 
             throw new ProtocolException($"{count} results for a transaction of {parts.Length}");
         }
 
-        return codes is null ? new TransactionResult(results, ErrorCode.Ok, -1) : Refused(codes);
+        return codes is null ? new TransactionResult(results, ErrorCode.Ok, -1) : Rejected(codes);
     }
 
-    /// <summary>The reply's type decides, not the request's: servers before 3.7.2 and 3.8.2 answer create2 as create.</summary>
+    /// <summary>
+    /// Decodes by the type in the reply, not in the request: servers before 3.7.2 and 3.8.2 reply to create2 with a create result.
+    /// </summary>
     private TransactionPartResult ReadResult(ref JuteReader reader, OpCode type) =>
         type switch
         {
@@ -89,12 +93,15 @@ internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : 
             _ => throw new ProtocolException($"a transaction result of type {(int)type}"),
         };
 
-    /// <summary>The parts before the culprit carry no error, those after it were not tried.</summary>
-    private static TransactionResult Refused(ErrorCode?[] codes)
+    /// <summary>
+    /// Finds the operation that failed the transaction. Operations before it report Ok, and those after it RuntimeInconsistency (not
+    /// attempted).
+    /// </summary>
+    private static TransactionResult Rejected(ErrorCode?[] codes)
     {
         int culprit = Array.FindIndex(codes, code => code is not null and not ErrorCode.Ok and not ErrorCode.RuntimeInconsistency);
         return culprit >= 0 && Array.TrueForAll(codes, code => code is not null)
             ? new TransactionResult([], codes[culprit]!.Value, culprit)
-            : throw new ProtocolException("a transaction that is neither committed nor refused");
+            : throw new ProtocolException("a transaction result that is neither a commit nor a rejection");
     }
 }

@@ -1,7 +1,8 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// multiRead (22): for each part MultiHeader (int type, bool done=0, int err=-1), ustring path, bool watch=0; last MultiHeader(-1, 1, -1)
-// reply: for each part MultiHeader and getChildren: vector<ustring>, getData: buffer, Stat, or type -1: int err
+// multiRead (22): for each read a MultiHeader, ustring path, bool watch=0, then MultiHeader(-1, 1, -1).
+//
+// Reply: for each read a MultiHeader, then vector<ustring> (getChildren), buffer and Stat (getData), or int err (type -1).
 internal readonly struct MultiReadMessage(Chroot chroot, ReadPart[] parts) : IMessage<ReadBatchResult>
 {
     public OpCode Op => OpCode.MultiRead;
@@ -32,7 +33,7 @@ internal readonly struct MultiReadMessage(Chroot chroot, ReadPart[] parts) : IMe
             ReadPart part = parts[count];
             results[count++] = type switch
             {
-                OpCode.Error => new ReadPartResult(part, Refusal((ErrorCode)reader.ReadInt()), null, null),
+                OpCode.Error => new ReadPartResult(part, Rejection((ErrorCode)reader.ReadInt()), null, null),
                 OpCode.GetChildren when part.OfChildren => new ReadPartResult(part, ErrorCode.Ok, null, reader.ReadStrings()),
                 OpCode.GetData when !part.OfChildren => new ReadPartResult(
                     part,
@@ -49,6 +50,6 @@ internal readonly struct MultiReadMessage(Chroot chroot, ReadPart[] parts) : IMe
             : throw new ProtocolException($"{count} results for a batch of {parts.Length}");
     }
 
-    private static ErrorCode Refusal(ErrorCode error) =>
-        error != ErrorCode.Ok ? error : throw new ProtocolException("a refusal without an error");
+    private static ErrorCode Rejection(ErrorCode error) =>
+        error != ErrorCode.Ok ? error : throw new ProtocolException("a failed read without an error code");
 }

@@ -1,4 +1,6 @@
 namespace LockService.ZooKeeper.Protocol;
 
-/// <summary>Bytes that are not the protocol. The connection they came on is dropped; it never reaches a caller as itself.</summary>
+/// <summary>
+/// The peer violated the wire protocol. The connection is dropped, and callers see this exception only as the cause of another one.
+/// </summary>
 internal sealed class ProtocolException(string what) : Exception($"The server sent {what}.");

@@ -7,7 +7,7 @@ internal readonly struct ReconfigMessage(string? joining, string? leaving, strin
 
     public void WriteTo(JuteWriter writer)
     {
-        // Null, not empty: an empty list of members is a configuration without servers.
+        // Unused fields must be null, not empty: the server reads an empty member list as a configuration with no servers.
         writer.WriteNullableString(joining);
         writer.WriteNullableString(leaving);
         writer.WriteNullableString(members);

@@ -1,6 +1,6 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// GetSASLRequest: buffer token. Reply: buffer token, null from a server that does not have SASL.
+// GetSASLRequest: buffer token. Reply: buffer token, which is null if the server has no SASL provider.
 internal readonly record struct SaslMessage(byte[] Token)
 {
     internal void WriteTo(JuteWriter writer, int xid)

@@ -3,10 +3,13 @@ using System.Text;
 namespace LockService.ZooKeeper.Protocol;
 
 /// <summary>
-/// Frames that register watches on a new connection: header, then long relativeZxid, and the paths of the data, exist and child
-/// watches; setWatches2 adds those of the persistent and the recursive ones. Split so that no frame has more than 128 KiB
-/// (ZOOKEEPER-706: one large frame is refused by the server, over and over).
+/// Encodes the requests that restore watches on a new connection: header, long relativeZxid, then the paths of the data, exist and child
+/// watches. setWatches2 adds the paths of the persistent and recursive watches.
 /// </summary>
+/// <remarks>
+/// The watches are split into frames of at most 128 KiB. The server would drop the connection on an oversized frame, and the client would
+/// then reconnect and resend it forever (ZOOKEEPER-706).
+/// </remarks>
 internal static class SetWatchesFrame
 {
     private const int MaxBytes = 128 * 1024;
@@ -30,7 +33,8 @@ internal static class SetWatchesFrame
         var previous = WatchKind.Data;
         foreach ((WatchKind kind, string path) in watches)
         {
-            // Within a frame the server goes by the order of the lists: what must come before goes into a frame of its own.
+            // The server processes a frame's lists in WatchKind order. To preserve the caller's order, start a new frame whenever a watch
+            // belongs to an earlier list than the previous watch.
             int bytes = sizeof(int) + Encoding.UTF8.GetByteCount(path);
             if (size > 0 && (HeaderBytes + size + bytes > MaxBytes || kind < previous))
             {

@@ -1,6 +1,6 @@
 namespace LockService.ZooKeeper.Protocol;
 
-// sync (9): ustring path; reply: ustring path, which says nothing
+// sync (9): ustring path; reply: ustring path (ignored)
 internal readonly struct SyncMessage(string serverPath) : IMessage<Nothing>
 {
     public OpCode Op => OpCode.Sync;

@@ -3,7 +3,7 @@ namespace LockService.ZooKeeper.Protocol;
 // whoAmI (107): nothing; reply: vector<ClientInfo>, each ustring authScheme, ustring user
 internal readonly struct WhoAmIMessage : IMessage<IReadOnlyList<ClientIdentity>>
 {
-    /// <summary>Two empty strings.</summary>
+    /// <summary>The minimum encoded size of one identity: two empty strings.</summary>
     private const int SmallestItem = 2 * sizeof(int);
 
     public OpCode Op => OpCode.WhoAmI;

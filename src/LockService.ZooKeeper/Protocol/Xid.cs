@@ -1,6 +1,6 @@
 namespace LockService.ZooKeeper.Protocol;
 
-/// <summary>The request numbers with a meaning of their own.</summary>
+/// <summary>Reserved xids. An xid is the request id that pairs a reply with its request.</summary>
 internal static class Xid
 {
     internal const int Notification = -1;
@@ -9,8 +9,8 @@ internal static class Xid
     internal const int SetWatches = -8;
 
     /// <summary>
-    /// The number after <paramref name="xid"/>. Rises over the whole session, never restarts on a reconnect (a follower pairs a commit
-    /// with the waiting request by session and xid), and wraps to 1.
+    /// Returns the next xid, wrapping to 1. Xids must keep increasing across reconnects: a follower matches commits to requests by session
+    /// and xid, so a reused xid could receive another request's result.
     /// </summary>
     internal static int After(int xid) => xid == int.MaxValue ? 1 : xid + 1;
 }

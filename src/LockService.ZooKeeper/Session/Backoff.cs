@@ -1,23 +1,23 @@
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// How long to wait before the next attempt to connect: not at all after a connection that lasted, little between different servers,
-/// and ever longer from round to round, so that neither an outage nor a server that accepts and drops us causes a storm of attempts.
+/// Computes the delay before the next connection attempt. There is no delay after a stable connection, a short one between servers, and an
+/// exponentially growing one after each full round of the server list. Used only by the session thread.
 /// </summary>
 /// <remarks>
-/// Rounds alone do not prevent one: an ensemble that elects over and over drops connections that have lasted, and a round of many servers is
-/// many attempts. So attempts have an account besides. It holds enough to look at every server twice in quick succession, and
-/// earns one attempt in 1.2 to 1.6 s: over a minute, the account included, no more than one a second.
+/// Backoff per round does not bound the rate of attempts: an ensemble that keeps re-electing its leader drops connections that looked
+/// stable, and a round of many servers is many attempts. A token bucket therefore also applies. It holds 8 attempts and refills at one per
+/// 1.2 to 1.6 s, which allows at most about 60 attempts in any minute.
 /// </remarks>
-/// <param name="clock">Times the account.</param>
-/// <param name="random">Spreads the attempts of different clients; null for the process's own.</param>
+/// <param name="clock">The time source for refilling the token bucket.</param>
+/// <param name="random">The source of jitter, or null for <see cref="Random.Shared"/>.</param>
 internal sealed class Backoff(TimeProvider clock, Random? random = null)
 {
-    /// <summary>Attempts that may follow each other quickly after a quiet time.</summary>
-    internal const int Account = 8;
+    /// <summary>The capacity of the token bucket.</summary>
+    internal const int BurstSize = 8;
 
-    /// <summary>A connection that lasted as long as this was in order; what ended it says nothing about the next one.</summary>
-    private static readonly TimeSpan s_lasting = TimeSpan.FromSeconds(1);
+    /// <summary>A connection that lasted this long counts as stable and resets the backoff.</summary>
+    private static readonly TimeSpan s_stableAfter = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_first = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(2);
@@ -25,22 +25,22 @@ internal sealed class Backoff(TimeProvider clock, Random? random = null)
     private static readonly TimeSpan s_mostPerAttempt = TimeSpan.FromSeconds(1.6);
     private readonly Random _random = random ?? Random.Shared;
     private int _rounds;
-    private double _balance = Account;
-    private long _balancedAt = clock.GetTimestamp();
+    private double _tokens = BurstSize;
+    private long _refilledAt = clock.GetTimestamp();
 
-    /// <summary>The pause after an attempt.</summary>
-    /// <param name="lasted">How long the connection was in use; zero if it never was.</param>
-    /// <param name="roundEnded">Whether all servers have had their turn.</param>
+    /// <summary>Returns the delay before the next attempt.</summary>
+    /// <param name="lasted">How long the last connection was established, or zero if the attempt failed.</param>
+    /// <param name="roundEnded">Whether the last attempt completed a round of the server list.</param>
     internal TimeSpan After(TimeSpan lasted, bool roundEnded)
     {
         TimeSpan pause = OfRound(lasted, roundEnded);
-        TimeSpan earning = UntilEarned();
-        return pause > earning ? pause : earning;
+        TimeSpan rateLimitDelay = TakeToken();
+        return pause > rateLimitDelay ? pause : rateLimitDelay;
     }
 
     private TimeSpan OfRound(TimeSpan lasted, bool roundEnded)
     {
-        if (lasted >= s_lasting)
+        if (lasted >= s_stableAfter)
         {
             _rounds = 0;
             return TimeSpan.Zero;
@@ -61,16 +61,16 @@ internal sealed class Backoff(TimeProvider clock, Random? random = null)
             _rounds++;
         }
 
-        // At least half of it, at random, so that the clients of a server that restarts do not all come at once.
+        // Jitter of 50 to 100 %, so that the clients of a restarted server do not all reconnect at once.
         return pause * (0.5 + (_random.NextDouble() / 2));
     }
 
-    /// <summary>Takes the next attempt from the account, which may go below zero: that is the time to wait for.</summary>
-    private TimeSpan UntilEarned()
+    /// <summary>Takes one token from the bucket. If that overdraws the bucket, returns the time until it is back at zero.</summary>
+    private TimeSpan TakeToken()
     {
         TimeSpan perAttempt = s_leastPerAttempt + ((s_mostPerAttempt - s_leastPerAttempt) * _random.NextDouble());
-        _balance = Math.Min(Account, _balance + (clock.GetElapsedTime(_balancedAt) / perAttempt)) - 1;
-        _balancedAt = clock.GetTimestamp();
-        return _balance < 0 ? perAttempt * -_balance : TimeSpan.Zero;
+        _tokens = Math.Min(BurstSize, _tokens + (clock.GetElapsedTime(_refilledAt) / perAttempt)) - 1;
+        _refilledAt = clock.GetTimestamp();
+        return _tokens < 0 ? perAttempt * -_tokens : TimeSpan.Zero;
     }
 }

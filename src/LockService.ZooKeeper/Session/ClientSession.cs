@@ -3,12 +3,12 @@ using LockService.ZooKeeper.Protocol;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// A session as its client sees it: requests, watches, and the state. How the bytes travel is the subclass's: <see cref="SessionLoop"/> has sockets and
-/// threads, the simulation in the tests has neither.
+/// The transport-independent part of a session: its request queue, watches and status. <see cref="SessionLoop"/> implements the transport
+/// with sockets and threads; the simulation tests implement it in virtual time.
 /// </summary>
 internal abstract class ClientSession
 {
-    /// <summary>How long a close may wait for the server's answer before it is left to the session timeout.</summary>
+    /// <summary>How long to wait for the server to confirm a close. Without confirmation, the session is left to expire.</summary>
     private static readonly TimeSpan s_closeLimit = TimeSpan.FromSeconds(2);
 
     private volatile SessionIdentity _identity = SessionIdentity.None;
@@ -18,7 +18,7 @@ internal abstract class ClientSession
     {
         Options = options;
         Requests = new RequestQueue(options.MaxInFlight, options.MaxQueued, options.Clock);
-        Life = new SignsOfLife(options.Clock);
+        Liveness = new LivenessTracker(options.Clock);
         _status = new SessionStatus(SessionState.Connecting, null, null, options.Clock.GetTimestamp());
     }
 
@@ -38,25 +38,25 @@ internal abstract class ClientSession
 
     /// <summary>See <see cref="ZooKeeperClient.AliveUntil"/>.</summary>
     internal long AliveUntil =>
-        Life.Newest is > 0 and long newest ? newest + (long)(_identity.Timeout.TotalSeconds * Options.Clock.TimestampFrequency) : 0;
+        Liveness.Newest is > 0 and long newest ? newest + (long)(_identity.Timeout.TotalSeconds * Options.Clock.TimestampFrequency) : 0;
 
     protected ZooKeeperOptions Options { get; }
 
     protected RequestQueue Requests { get; }
 
-    protected SignsOfLife Life { get; }
+    protected LivenessTracker Liveness { get; }
 
-    internal Task<TReply> Send<TMessage, TReply>(PendingRequest<TMessage, TReply> request, CancellationToken cancellation)
+    internal Task<TReply> Send<TMessage, TReply>(PendingRequest<TMessage, TReply> request, CancellationToken cancellationToken)
         where TMessage : struct, IMessage<TReply>
     {
-        if (cancellation.IsCancellationRequested)
+        if (cancellationToken.IsCancellationRequested)
         {
-            return Task.FromException<TReply>(new RequestAbandonedException(RequestOutcome.NotSent, cancellation));
+            return Task.FromException<TReply>(new RequestAbandonedException(RequestOutcome.NotSent, cancellationToken));
         }
 
         request.ObserveWith(Options.Clock);
         Requests.Enqueue(request);
-        request.CancelWith(Requests, cancellation);
+        request.CancelWith(Requests, cancellationToken);
         return request.Task;
     }
 
@@ -67,7 +67,7 @@ internal abstract class ClientSession
     internal abstract ValueTask CloseAsync();
 
     /// <summary>Asks the server to end the session now.</summary>
-    /// <returns>Why nobody knows whether it did; null if it did.</returns>
+    /// <returns>Null if the server confirmed the close; otherwise the reason why it did not.</returns>
     protected async Task<string?> AskToCloseAsync()
     {
         try
@@ -89,16 +89,18 @@ internal abstract class ClientSession
         previous.Follow(next);
     }
 
-    /// <summary>Settles what was in flight on a connection that was in use. Nothing may be written to it any more.</summary>
+    /// <summary>
+    /// Sets the status to Connecting and fails the in-flight requests with an unknown outcome. The connection's writer must have stopped.
+    /// </summary>
     protected void ConnectionLost(string reason, Exception? cause)
     {
-        long since = Earliest(Requests.OldestSentAt(), Life.OldestPing) ?? Options.Clock.GetTimestamp();
-        Life.ConnectionLost();
+        long since = Earliest(Requests.OldestSentAt(), Liveness.OldestPing) ?? Options.Clock.GetTimestamp();
+        Liveness.ConnectionLost();
         SetStatus(new SessionStatus(SessionState.Connecting, null, null, since) { Failure = reason });
         Requests.FailInFlight(reason, cause);
     }
 
-    /// <summary>The session is over for good.</summary>
+    /// <summary>Ends the session permanently: fails the queued requests and notifies all watches.</summary>
     protected void Finish(SessionEnd end, string? failure)
     {
         Requests.End(end, failure);

@@ -3,22 +3,26 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>The receiving half of a session's connections: pairs replies with requests and hands notifications to the watches.</summary>
-internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable watches, SignsOfLife life, ILogger logger)
+/// <summary>
+/// Processes the frames that a session receives: pairs replies with requests and dispatches notifications to watches. One instance serves
+/// all of the session's connections, on the session thread.
+/// </summary>
+internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable watches, LivenessTracker liveness, ILogger logger)
 {
-    private const string Presented = "What this connection has presented";
+    private const string Presented = "This connection's identity";
 
     /// <summary>
-    /// The newest transaction that the session has seen. Raised by ordinary replies only. Notifications must not raise it: one transaction yields
-    /// several with one zxid, and a reconnect between them would lose the later ones.
+    /// The highest zxid in any ordinary reply. After a reconnect, the server fires the watches whose znodes changed since this zxid.
+    /// Notifications must not advance it: one transaction can produce several notifications with the same zxid, and a reconnect between
+    /// them would lose the rest.
     /// </summary>
     internal long LastZxid { get; private set; }
 
-    /// <summary>Takes in a frame of an established connection.</summary>
-    /// <returns>Why the session has ended; null if it goes on.</returns>
-    /// <exception cref="AuthenticationRefusedException">The server enforces an authentication.</exception>
-    /// <exception cref="ProtocolException">The connection is of no use any more.</exception>
-    internal SessionEnd? TakeIn(ref JuteReader frame)
+    /// <summary>Processes one frame received on an established connection.</summary>
+    /// <returns>Why the session ended, or null if it continues.</returns>
+    /// <exception cref="AuthenticationRefusedException">The server requires authentication that this connection lacks.</exception>
+    /// <exception cref="ProtocolException">The frame is invalid or the session has moved, so the connection must be dropped.</exception>
+    internal SessionEnd? ProcessFrame(ref JuteReader frame)
     {
         int xid = frame.ReadInt();
         long zxid = frame.ReadLong();
@@ -27,23 +31,24 @@ internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable wa
         {
             case Xid.Ping:
                 AuthenticationRefusedException.ThrowIf(error, Presented);
-                life.PingAnswered();
+                liveness.PingAnswered();
                 return null;
             case Xid.Notification:
                 Notify(ref frame);
                 return null;
             case Xid.SetWatches when error != ErrorCode.Ok:
                 AuthenticationRefusedException.ThrowIf(error, Presented);
-                throw new ProtocolException($"a refusal to register the watches ({error})");
+                throw new ProtocolException($"an error when the watches were restored ({error})");
             case Xid.SetWatches:
                 return null;
             default:
-                PendingRequest request = queue.TakeAnswered(xid);
-                life.Answered(request.SentAt);
+                PendingRequest request = queue.DequeueForReply(xid);
+                liveness.Answered(request.SentAt);
                 LastZxid = Math.Max(LastZxid, zxid);
-                // What cannot be read stays open until the connection is gone: what its caller does next must not meet this one.
+                // If Complete throws on a malformed reply, the request stays pending until FailInFlight runs. Failing it here would let its
+                // caller send a follow-up request on the connection that is about to be dropped.
                 ErrorCode outcome = request.Complete(error, ref frame, watches);
-                queue.AnswerRead();
+                queue.ReplyProcessed();
                 return EndOf(request, outcome);
         }
     }
@@ -68,7 +73,7 @@ internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable wa
         return error switch
         {
             ErrorCode.SessionExpired => SessionEnd.Expired,
-            // Of no use on this server any more, and for ever: only a new connection helps.
+            // This server will reject every further request on this connection, so drop it and reconnect.
             ErrorCode.SessionMoved => throw new ProtocolException("that the session has moved to another server"),
             _ => request.Op == OpCode.CloseSession ? SessionEnd.Closed : null,
         };

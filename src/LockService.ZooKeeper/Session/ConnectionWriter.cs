@@ -5,21 +5,27 @@ using LockService.ZooKeeper.Transport;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// The sending half of a connection, on a thread of its own: gathers waiting requests into few writes, pings when nothing was sent for a
-/// third of the session timeout, and breaks a connection on which a request has stayed unanswered for too long.
-/// Within one process sending never blocks, so that the caller of a transaction sends it itself.
+/// Sends a session's requests on one connection. It batches queued requests into few socket writes, pings after a third of the session
+/// timeout without traffic, and aborts the connection if a request gets no reply within the request timeout.
 /// </summary>
+/// <remarks>
+/// Sending runs on a dedicated thread, so that a starved thread pool cannot delay pings. An in-process connection never blocks on a write,
+/// so there the caller of a transaction sends it directly. The <c>_sending</c> lock ensures that only one thread at a time acts as the
+/// writer.
+/// </remarks>
 internal sealed class ConnectionWriter : IDisposable
 {
-    /// <summary>Enough to fill a few segments; more would only delay the first request of the batch.</summary>
+    /// <summary>
+    /// The target size of one socket write. It fills several TCP segments; a larger batch would only delay its first request.
+    /// </summary>
     private const int BatchBytes = 64 * 1024;
 
-    /// <summary>How often the oldest request's age is looked at while there is nothing to send.</summary>
+    /// <summary>How often an idle writer checks the oldest in-flight request against the request timeout.</summary>
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly FrameConnection _connection;
     private readonly RequestQueue _queue;
-    private readonly SignsOfLife _life;
+    private readonly LivenessTracker _liveness;
     private readonly ZooKeeperOptions _options;
     private readonly TimeSpan _pingInterval;
     private readonly Thread _thread;
@@ -32,31 +38,33 @@ internal sealed class ConnectionWriter : IDisposable
     internal ConnectionWriter(
         FrameConnection connection,
         RequestQueue queue,
-        SignsOfLife life,
+        LivenessTracker liveness,
         ZooKeeperOptions options,
         TimeSpan pingInterval
     )
     {
         _connection = connection;
         _queue = queue;
-        _life = life;
+        _liveness = liveness;
         _options = options;
         _pingInterval = pingInterval;
         _lastSent = options.Clock.GetTimestamp();
         _thread = new Thread(Run) { IsBackground = true, Name = "zookeeper-writer" };
     }
 
-    /// <summary>Why this half broke the connection; null if it did not.</summary>
+    /// <summary>The error that made the writer abort the connection, or null.</summary>
     internal Exception? Failure => _failure;
 
     internal void Start()
     {
-        // To wake the thread takes a tenth of all the time of a change.
-        _queue.SendAtOnce = _options.InProcess is null ? null : SendAtOnce;
+        // With the embedded store, waking the writer thread would add about 10 % to a write's latency, so callers send directly.
+        _queue.SendInline = _options.InProcess is null ? null : SendInline;
         _thread.Start();
     }
 
-    /// <summary>Ends the thread and waits for it; the connection must have been aborted.</summary>
+    /// <summary>
+    /// Stops the writer thread and waits for it to exit. Abort the connection first, or the thread may stay blocked in a write.
+    /// </summary>
     public void Dispose()
     {
         _stopped = true;
@@ -84,7 +92,7 @@ internal sealed class ConnectionWriter : IDisposable
                 {
                     _queue.WaitForWork(untilPing < s_checkInterval ? untilPing : s_checkInterval);
                     ThrowIfUnanswered();
-                    _queue.GiveWayIfPipelined();
+                    _queue.YieldIfPipelined();
                 }
             }
         }
@@ -94,7 +102,7 @@ internal sealed class ConnectionWriter : IDisposable
         }
     }
 
-    private bool SendAtOnce()
+    private bool SendInline()
     {
         lock (_sending)
         {
@@ -110,8 +118,8 @@ internal sealed class ConnectionWriter : IDisposable
         }
     }
 
-    /// <summary>Sends a batch of requests, or a ping if it is time.</summary>
-    /// <returns>How long it is until the next ping if there was nothing to send; otherwise zero.</returns>
+    /// <summary>Sends a batch of requests, or a ping if one is due.</summary>
+    /// <returns>Zero if something was sent; otherwise the time until the next ping is due.</returns>
     private TimeSpan Send()
     {
         _frames.Clear();
@@ -123,7 +131,7 @@ internal sealed class ConnectionWriter : IDisposable
             }
 
             WritePing(_frames);
-            _life.PingSent();
+            _liveness.PingSent();
         }
 
         _connection.Send(_frames.Written);
@@ -131,7 +139,7 @@ internal sealed class ConnectionWriter : IDisposable
         return TimeSpan.Zero;
     }
 
-    /// <summary>The reader sees the broken connection and tells what was lost.</summary>
+    /// <summary>Aborts the connection. The session thread's read then fails, and that thread fails the in-flight requests.</summary>
     private void Break(Exception failure)
     {
         _failure = failure;
@@ -146,7 +154,10 @@ internal sealed class ConnectionWriter : IDisposable
         writer.EndFrame(frame);
     }
 
-    /// <summary>A missing reply need not mean a dead connection: pings may still be answered.</summary>
+    /// <summary>
+    /// Enforces the request timeout. The connection's idle timeout is not enough, because a server can reply to pings while a request is
+    /// stuck.
+    /// </summary>
     private void ThrowIfUnanswered()
     {
         if (_queue.OldestSentAt() is { } sentAt && _options.Clock.GetElapsedTime(sentAt) > _options.RequestTimeout)

@@ -5,23 +5,26 @@ using LockService.ZooKeeper.Transport;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// The first frames of a connection. Their order is the protocol's: the session, then who we are, then the watches, and only then
-/// requests, so that none of them is made as nobody and no change falls between a watch and a read.
+/// Performs the exchanges that start a connection, in this order: open or resume the session, authenticate, restore the watches. Requests
+/// are sent only afterwards, so that none runs unauthenticated and no change falls between a read and its watch.
 /// </summary>
 internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions options) : IDisposable
 {
     private readonly JuteWriter _writer = new();
 
     /// <summary>Opens a new session, or resumes one.</summary>
-    /// <returns>The session's identity from now on; null if the server does not know it any more.</returns>
+    /// <returns>The session's current identity, or null if the session has expired.</returns>
     internal SessionIdentity? OpenSession(SessionIdentity identity, long lastZxid) =>
-        Judge(identity, Ask(new ConnectRequest(lastZxid, (int)options.SessionTimeout.TotalMilliseconds, identity.Id, identity.Password)));
+        Interpret(
+            identity,
+            Ask(new ConnectRequest(lastZxid, (int)options.SessionTimeout.TotalMilliseconds, identity.Id, identity.Password))
+        );
 
-    /// <summary>What a server's answer means for the session that was asked for.</summary>
+    /// <summary>Interprets the server's response to a request to open or resume <paramref name="identity"/>.</summary>
     /// <inheritdoc cref="OpenSession" path="/returns"/>
-    internal static SessionIdentity? Judge(SessionIdentity identity, ConnectResponse response)
+    internal static SessionIdentity? Interpret(SessionIdentity identity, ConnectResponse response)
     {
-        // Asked first: what a server says of the session while it is cut off from the others proves nothing.
+        // Check this first: a read-only server is cut off from its quorum, so it cannot know whether the session has expired.
         if (response.ReadOnly)
         {
             throw new ProtocolException("that it is read-only, cut off from its quorum");
@@ -29,16 +32,18 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
 
         if (response.TimeoutMs <= 0 || response.SessionId == 0)
         {
-            return identity.Id != 0 ? null : throw new ProtocolException("a refusal to open a new session");
+            return identity.Id != 0 ? null : throw new ProtocolException("a rejection of the new session");
         }
 
-        // A server that hands out another session has lost ours, whatever it calls it.
+        // If the server returns a different session id, our session no longer exists. Treat that as an expiry.
         return identity.Id != 0 && response.SessionId != identity.Id ? null : SessionIdentity.From(response);
     }
 
-    /// <summary>Proves or claims who we are, which belongs to the connection and not to the session.</summary>
-    /// <param name="nextXid">Numbers the frames of SASL, which are ordinary ones.</param>
-    /// <exception cref="AuthenticationRefusedException">It was refused.</exception>
+    /// <summary>
+    /// Presents the configured credentials. ZooKeeper authenticates connections, not sessions, so this runs after every reconnect.
+    /// </summary>
+    /// <param name="nextXid">Supplies the xids of SASL frames, which are numbered like ordinary requests.</param>
+    /// <exception cref="AuthenticationRefusedException">The server rejected the credentials.</exception>
     internal void Authenticate(Func<int> nextXid)
     {
         if (options.Credentials.Sasl is { } user)
@@ -59,7 +64,10 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
         }
     }
 
-    /// <summary>Registers the watches; the replies come while requests are already under way.</summary>
+    /// <summary>
+    /// Sends the requests that restore the watches, without waiting for the replies. The <see cref="ConnectionReader"/> processes those
+    /// later.
+    /// </summary>
     internal void RegisterWatches(long lastZxid, IReadOnlyList<(WatchKind Kind, string Path)> watches)
     {
         _writer.Clear();
@@ -109,7 +117,7 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
         return body.ReadBuffer();
     }
 
-    /// <summary>Reads the next frame, which can only be this reply: nothing else has been asked for on this connection yet.</summary>
+    /// <summary>Reads the reply to an authentication request. No other request is outstanding yet, so it must be the next frame.</summary>
     private JuteReader ReadReply(int expected, string credential)
     {
         try
@@ -129,12 +137,15 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
         catch (Exception e)
             when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
         {
-            throw new CredentialIgnoredException($"the server closed the connection without an answer when {credential} was presented", e);
+            throw new CredentialIgnoredException($"the server closed the connection without a response when {credential} was presented", e);
         }
     }
 }
 
-/// <summary>The server refused who we are, or could not prove who it is. Final: nothing is ever done as nobody instead.</summary>
+/// <summary>
+/// The server rejected the client's credentials, or failed to prove its own identity. This ends the session; the client never falls back to
+/// an unauthenticated connection.
+/// </summary>
 internal sealed class AuthenticationRefusedException(string reason) : Exception($"Authentication failed: {reason}")
 {
     internal static void ThrowIf(ErrorCode error, string credential)
@@ -146,7 +157,7 @@ internal sealed class AuthenticationRefusedException(string reason) : Exception(
 
         if (error == ErrorCode.AuthFailed)
         {
-            throw new AuthenticationRefusedException($"{credential} was refused ({error}).");
+            throw new AuthenticationRefusedException($"{credential} was rejected ({error}).");
         }
     }
 }

@@ -2,7 +2,11 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>A request from the caller's call to its completion: queued, then sent, then completed once.</summary>
+/// <summary>A request from the moment it is queued until it completes.</summary>
+/// <remarks>
+/// A request starts as Queued and moves once, by compare-and-swap, either to Sent (by the writer) or to Abandoned (by the caller's
+/// cancellation). The winner of that race determines whether a cancelled request is reported as not sent or as having an unknown outcome.
+/// </remarks>
 internal abstract class PendingRequest
 {
     private const int Queued = 0;
@@ -12,15 +16,17 @@ internal abstract class PendingRequest
 
     internal int Xid { get; private set; }
 
-    /// <summary>Whether the caller gave it up before it was sent.</summary>
+    /// <summary>Whether the caller cancelled the request before it was sent.</summary>
     internal bool IsAbandoned => Volatile.Read(ref _phase) == Abandoned;
 
     internal abstract OpCode Op { get; }
 
-    /// <summary>When its bytes were handed to the connection, as a timestamp of the session's clock.</summary>
+    /// <summary>When the writer took the request for sending, as a timestamp of the session's clock.</summary>
     internal long SentAt { get; private set; }
 
-    /// <summary>Claims the request for sending; false if the caller has given it up, which proves to them that it was never sent.</summary>
+    /// <summary>
+    /// Claims the request for sending. Returns false if the caller has cancelled it, in which case it must never be sent.
+    /// </summary>
     internal bool TryStartSending() => Interlocked.CompareExchange(ref _phase, Sent, Queued) == Queued;
 
     internal void Number(int xid, long now)
@@ -31,18 +37,23 @@ internal abstract class PendingRequest
 
     internal abstract void WriteTo(JuteWriter writer);
 
-    /// <summary>Reads the reply and completes the request. Called by the reader; continuations run elsewhere.</summary>
-    /// <returns>The error, if there is one, in the reply's header or of the part at which a transaction failed.</returns>
+    /// <summary>
+    /// Decodes the reply and completes the request. Runs on the session thread; the caller's continuation runs on the thread pool.
+    /// </summary>
+    /// <returns>The error in the reply's header, or the error that failed a transaction, or <see cref="ErrorCode.Ok"/>.</returns>
     internal abstract ErrorCode Complete(ErrorCode error, ref JuteReader body, WatchTable watches);
 
     internal abstract void Fail(Exception failure);
 
-    /// <summary>Gives up waiting. A request still queued is never sent; one that was sent keeps its place until the reply comes.</summary>
-    /// <returns>True if it was still queued.</returns>
-    internal bool Cancel(CancellationToken cancellation)
+    /// <summary>
+    /// Cancels the caller's wait. A queued request will never be sent. A sent request stays in the in-flight queue, so that its reply can
+    /// still be matched.
+    /// </summary>
+    /// <returns>True if the request had not been sent.</returns>
+    internal bool Cancel(CancellationToken cancellationToken)
     {
         bool notSent = Interlocked.CompareExchange(ref _phase, Abandoned, Queued) == Queued;
-        Fail(new RequestAbandonedException(notSent ? RequestOutcome.NotSent : RequestOutcome.Unknown, cancellation));
+        Fail(new RequestAbandonedException(notSent ? RequestOutcome.NotSent : RequestOutcome.Unknown, cancellationToken));
         return notSent;
     }
 }
@@ -58,26 +69,26 @@ internal sealed class PendingRequest<TMessage, TReply>(TMessage message, string?
 
     internal override OpCode Op => message.Op;
 
-    /// <summary>What the request changes about the session's watches, if it does.</summary>
+    /// <summary>The effect of this request on the session's watches, or null if it has none.</summary>
     internal WatchChange? Change { get; init; }
 
     internal Task<TReply> Task => _completion.Task;
 
-    /// <summary>Call before the request can be completed.</summary>
+    /// <summary>Starts the request's metrics and trace span. Must be called before the request is queued.</summary>
     internal void ObserveWith(TimeProvider clock) => _observation = RequestObservation.Start(message.Op, clock);
 
-    internal void CancelWith(RequestQueue queue, CancellationToken cancellation)
+    internal void CancelWith(RequestQueue queue, CancellationToken cancellationToken)
     {
-        if (cancellation.CanBeCanceled)
+        if (cancellationToken.CanBeCanceled)
         {
             _queue = queue;
-            _registration = cancellation.UnsafeRegister(
+            _registration = cancellationToken.UnsafeRegister(
                 static (state, token) => ((PendingRequest<TMessage, TReply>)state!).GiveUp(token),
                 this
             );
 
-            // Completed before the registration was stored: nobody else would remove it. Each side writes first and looks then, so that one of
-            // them sees the other.
+            // Race: the request may have completed before _registration was assigned, which would leak the registration. This thread writes
+            // the field and then checks for completion, and the completing thread does the reverse, so at least one of them unregisters.
             Interlocked.MemoryBarrier();
             if (_completion.Task.IsCompleted)
             {
@@ -101,16 +112,16 @@ internal sealed class PendingRequest<TMessage, TReply>(TMessage message, string?
         }
         else if (!message.TryReadError(error, out reply))
         {
-            Change?.Refused();
-            Fail(new RequestRefusedException(error, path));
+            Change?.Rejected();
+            Fail(new RequestRejectedException(error, path));
             return error;
         }
 
-        // Registered before the next frame is read, so that no notification can come too early, and even if the caller has left:
-        // the server holds its side either way.
+        // Record the watch before the next frame is read, because that frame may be its notification. Do so even if the caller has
+        // cancelled, because the server has registered the watch regardless.
         Change?.Done(message.KeptWatch(error));
 
-        // A session that has moved away is told to a transaction in its parts only (ZOOKEEPER-2886).
+        // For a transaction, the server reports SessionMoved in the operations' results instead of the header (ZOOKEEPER-2886).
         ErrorCode inside = reply is TransactionResult result ? result.Error : ErrorCode.Ok;
         _observation?.Answered(inside);
         if (!_completion.TrySetResult(reply))
@@ -122,9 +133,9 @@ internal sealed class PendingRequest<TMessage, TReply>(TMessage message, string?
         return inside == ErrorCode.Ok ? error : inside;
     }
 
-    private void GiveUp(CancellationToken cancellation)
+    private void GiveUp(CancellationToken cancellationToken)
     {
-        if (Cancel(cancellation))
+        if (Cancel(cancellationToken))
         {
             _queue!.NoteAbandoned();
         }

@@ -1,12 +1,14 @@
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// The persistent watches of a session by the server's path: those that somebody on this side wants, and the registrations that the
-/// server holds on the present connection. The second may be more: a registration that one-shot watches rely on outlives its owner.
+/// Tracks a session's persistent watches by server path. <c>_wanted</c> holds the client's watches, and <c>_registered</c> the
+/// registrations that the server holds for the current connection. A registration can outlive its persistent watch while one-shot watches
+/// still rely on it. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Servers from 3.6 to 3.8 keep one mode for each path and connection (ZOOKEEPER-4466). So all watches of one path have one scope, and
-/// a read of a path whose registration reports the change anyway asks for no watch of its own, which would replace the registration.
+/// Servers 3.6 to 3.8 keep only one watch mode per path and connection (ZOOKEEPER-4466). All persistent watches on a path must therefore
+/// have the same scope. For the same reason, a read does not request a one-shot watch if a persistent registration already covers it: the
+/// one-shot watch would replace the registration.
 /// </remarks>
 internal sealed class PersistentWatchTable
 {
@@ -15,8 +17,8 @@ internal sealed class PersistentWatchTable
     private readonly Dictionary<string, WatchScope> _registered = [];
     private int _recursive;
 
-    /// <summary>Adds a watch, which gets no events until it is active.</summary>
-    /// <exception cref="InvalidOperationException">The path has watches of the other scope.</exception>
+    /// <summary>Adds a watch. It receives no events until the server has confirmed it.</summary>
+    /// <exception cref="InvalidOperationException">The path already has a watch with a different scope.</exception>
     internal void Add(string serverPath, PersistentWatch watch)
     {
         lock (_gate)
@@ -37,7 +39,7 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <returns>False if it was removed before.</returns>
+    /// <returns>False if the watch had already been removed.</returns>
     internal bool Remove(string serverPath, PersistentWatch watch)
     {
         lock (_gate)
@@ -65,7 +67,9 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>The scope that the server reports for a path, as of the last request written.</summary>
+    /// <summary>
+    /// The scope registered for the path once the server has executed all requests sent so far, or null if there is none.
+    /// </summary>
     internal WatchScope? Registered(string serverPath)
     {
         lock (_gate)
@@ -90,8 +94,10 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>Forgets the registration, unless another request for the same one was carried out or is on its way.</summary>
-    internal void NoteRefused(string serverPath, PersistentWatch watch)
+    /// <summary>
+    /// Removes a watch that the server rejected. The registration is kept if another watch on the path has been added or is being added.
+    /// </summary>
+    internal void NoteRejected(string serverPath, PersistentWatch watch)
     {
         Remove(serverPath, watch);
         lock (_gate)
@@ -103,7 +109,7 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>Forgets the registrations of the last connection; what is wanted is registered on the next one.</summary>
+    /// <summary>Resets the registrations for a new connection, and returns the registrations to restore.</summary>
     internal (string Path, WatchScope Scope)[] Reconnect()
     {
         lock (_gate)
@@ -118,8 +124,10 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>The active watches that an event is for: those of the path, and the recursive ones above it.</summary>
-    internal PersistentWatch[] Concerned(WatchEventType type, string serverPath)
+    /// <summary>
+    /// Returns the active watches that should receive an event: watches on the path itself, and recursive watches on its ancestors.
+    /// </summary>
+    internal PersistentWatch[] Matching(WatchEventType type, string serverPath)
     {
         lock (_gate)
         {
@@ -128,14 +136,14 @@ internal sealed class PersistentWatchTable
                 return [];
             }
 
-            List<PersistentWatch> concerned = [];
-            AddConcerned(concerned, type, serverPath, WatchScope.Node);
+            List<PersistentWatch> matching = [];
+            AddMatching(matching, type, serverPath, WatchScope.Node);
             for (string? path = serverPath; _recursive > 0 && path is not null; path = ParentOf(path))
             {
-                AddConcerned(concerned, type, path, WatchScope.Subtree);
+                AddMatching(matching, type, path, WatchScope.Subtree);
             }
 
-            return [.. concerned];
+            return [.. matching];
         }
     }
 
@@ -147,8 +155,11 @@ internal sealed class PersistentWatchTable
         }
     }
 
-    /// <summary>A change of children reaches recursive watches too, when a child watch lies below them; it is not meant for them.</summary>
-    private void AddConcerned(List<PersistentWatch> concerned, WatchEventType type, string path, WatchScope scope)
+    /// <summary>
+    /// Adds the matching watches on one path. Recursive watches skip NodeChildrenChanged, which the server sends only because of a child
+    /// watch in their subtree.
+    /// </summary>
+    private void AddMatching(List<PersistentWatch> matching, WatchEventType type, string path, WatchScope scope)
     {
         if (
             _wanted.TryGetValue(path, out List<PersistentWatch>? watches)
@@ -156,7 +167,7 @@ internal sealed class PersistentWatchTable
             && !(scope == WatchScope.Subtree && type == WatchEventType.NodeChildrenChanged)
         )
         {
-            concerned.AddRange(watches.Where(watch => watch.IsActive));
+            matching.AddRange(watches.Where(watch => watch.IsActive));
         }
     }
 

@@ -3,7 +3,7 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>One request as listeners see it: its activity, if one was asked for, and its duration. Exists only while somebody listens.</summary>
+/// <summary>Records the duration metric and trace span of one request. It is created only while a listener is attached.</summary>
 internal sealed class RequestObservation
 {
     private readonly string _operation;
@@ -18,23 +18,24 @@ internal sealed class RequestObservation
         _clock = clock;
         _start = clock.GetTimestamp();
 
-        // What belongs to no trace, or to one that is over, would be a trace by itself, which tells nothing.
+        // Create a span only inside an active trace. Otherwise each background request would become a useless single-span trace.
         if (Activity.Current is { IsAllDataRequested: true, IsStopped: false } callers)
         {
-            // A child of what the caller is doing, and not its context from now on: the call returns before the request is done.
+            // StartActivity changes Activity.Current. Restore the caller's activity, because this method returns before the request
+            // completes.
             _activity = Telemetry.Activities.StartActivity(_operation, ActivityKind.Client);
             Activity.Current = callers;
             _activity?.SetTag("db.system.name", "zookeeper").SetTag("db.operation.name", _operation);
         }
     }
 
-    /// <returns>Null if nobody listens.</returns>
+    /// <returns>Null if no metrics or trace listener is attached.</returns>
     internal static RequestObservation? Start(OpCode op, TimeProvider clock) =>
         Telemetry.ObservesRequests ? new RequestObservation(op, clock) : null;
 
-    /// <summary>The server has answered; an error that is an answer of the operation counts as done.</summary>
-    internal void Answered(ErrorCode refusal) =>
-        Stop(refusal == ErrorCode.Ok ? "Done" : nameof(RequestOutcome.Refused), refusal == ErrorCode.Ok ? null : refusal.ToString());
+    /// <summary>Records a reply. An expected error, such as NoNode for a read, is passed as Ok and counts as success.</summary>
+    internal void Answered(ErrorCode rejection) =>
+        Stop(rejection == ErrorCode.Ok ? "Done" : nameof(RequestOutcome.Rejected), rejection == ErrorCode.Ok ? null : rejection.ToString());
 
     internal void Failed(Exception failure) =>
         Stop(
@@ -44,10 +45,10 @@ internal sealed class RequestObservation
                 RequestAbandonedException e => e.Outcome.ToString(),
                 _ => nameof(RequestOutcome.Unknown),
             },
-            failure is RequestRefusedException refused ? refused.Code.ToString() : failure.GetType().Name
+            failure is RequestRejectedException rejected ? rejected.Code.ToString() : failure.GetType().Name
         );
 
-    /// <summary>Only the first counts: an answer and a cancellation may meet.</summary>
+    /// <summary>Records the outcome. A reply and a cancellation can race, so only the first call has an effect.</summary>
     private void Stop(string outcome, string? error)
     {
         if (Interlocked.Exchange(ref _stopped, 1) != 0)

@@ -4,19 +4,28 @@ using LockService.ZooKeeper.Protocol;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// The requests of a session: those that wait to be sent, and those that were sent and wait for their replies, oldest first. A
-/// disconnection completes the second as unknown and leaves the first alone: they go out on the next connection.
+/// Holds a session's unsent requests and its in-flight requests, both in FIFO order. When a connection is lost, the in-flight requests fail
+/// with an unknown outcome, and the unsent ones wait for the next connection.
 /// </summary>
 /// <remarks>
-/// Callers, the writer and the reader meet here for every request, so no lock is held for longer than it takes to move references: callers
-/// and the writer share one, the writer and the reader another, and requests are encoded outside both.
+/// <para>
+/// A request moves through <c>_queued</c>, <c>_claimed</c>, <c>_encoded</c> and <c>_inFlight</c>. Callers and the writer share
+/// <c>_queued</c> under <c>_gate</c>. The writer and the session thread, which reads the replies, share <c>_inFlight</c> under
+/// <c>_inFlightGate</c>. The two stages in between belong to the writer, so that requests are encoded outside both locks.
+/// </para>
+/// <para>
+/// Invariants: a request is in <c>_inFlight</c> before any of its bytes are sent, <c>_inFlight</c> is in wire order, and no request is sent
+/// twice.
+/// </para>
 /// </remarks>
 internal sealed class RequestQueue
 {
-    /// <summary>From how many requests in flight on it pays to handle several of them at a time.</summary>
+    /// <summary>
+    /// The number of in-flight requests at which yielding to form larger batches pays off. See <see cref="YieldIfPipelined"/>.
+    /// </summary>
     private const int Pipelined = 8;
 
-    /// <summary>How many requests the writer takes out of the callers' reach at a time.</summary>
+    /// <summary>The maximum number of requests that the writer moves to <c>_claimed</c> per lock acquisition.</summary>
     private const int MostClaimed = 256;
 
     private readonly Lock _gate = new();
@@ -25,10 +34,10 @@ internal sealed class RequestQueue
     private readonly Queue<PendingRequest> _inFlight = new();
     private readonly WorkSignal _work = new();
 
-    /// <summary>The oldest of those that wait to be sent. Only for the writer, and for the session while there is none.</summary>
+    /// <summary>The oldest unsent requests. Owned by the writer, or by the session thread while no writer is running.</summary>
     private readonly Queue<PendingRequest> _claimed = new();
 
-    /// <summary>Encoded, but not counted as in flight yet. Only for the writer, within <see cref="TakeBatch"/>.</summary>
+    /// <summary>Requests that are encoded but not yet in flight. Used only within <see cref="TakeBatch"/>.</summary>
     private readonly List<PendingRequest> _encoded = [];
 
     private readonly Func<bool> _hasWork;
@@ -37,8 +46,8 @@ internal sealed class RequestQueue
     private readonly TimeProvider _clock;
     private (SessionEnd End, string? Reason)? _end;
 
-    /// <summary>Taken, and not completed yet. Only for the reader.</summary>
-    private PendingRequest? _lastAnswered;
+    /// <summary>The request whose reply is being decoded. Owned by the session thread.</summary>
+    private PendingRequest? _replyInProgress;
 
     private int _queuedCount;
     private int _inFlightCount;
@@ -57,25 +66,28 @@ internal sealed class RequestQueue
 
     internal int Queued => Volatile.Read(ref _queuedCount);
 
-    /// <summary>Whether a request can be sent now. Only for the writer.</summary>
+    /// <summary>Whether a request is waiting and the in-flight limit allows it to be sent. Called only by the writer.</summary>
     internal bool HasWork => (_claimed.Count > 0 || Queued > 0) && InFlight < _maxInFlight;
 
-    /// <summary>Has the caller of a transaction be the writer for a moment; false if something is left to send. Null where sending may block.</summary>
-    internal Func<bool>? SendAtOnce { get; set; }
+    /// <summary>
+    /// Sends the queued requests on the calling thread, and returns false if the writer thread still has work to do. Set only for
+    /// in-process connections, where sending cannot block.
+    /// </summary>
+    internal Func<bool>? SendInline { get; set; }
 
-    /// <summary>Adds a request, or fails it at once when the session has ended or the queue is full.</summary>
+    /// <summary>Queues a request, or fails it immediately if the session has ended or the queue is full.</summary>
     internal void Enqueue(PendingRequest request)
     {
-        ZooKeeperException? refusal = null;
+        ZooKeeperException? rejection = null;
         lock (_gate)
         {
             if (_end is { } end)
             {
-                refusal = new SessionEndedException(end.End, end.Reason);
+                rejection = new SessionEndedException(end.End, end.Reason);
             }
             else if (_queued.Count >= _maxQueued)
             {
-                refusal = new RequestNotSentException($"{_maxQueued} requests are waiting already.");
+                rejection = new RequestNotSentException($"{_maxQueued} requests are waiting already.");
             }
             else
             {
@@ -84,19 +96,19 @@ internal sealed class RequestQueue
             }
         }
 
-        if (refusal is not null)
+        if (rejection is not null)
         {
-            request.Fail(refusal);
+            request.Fail(rejection);
         }
-        else if (request.Op != OpCode.Multi || SendAtOnce?.Invoke() != true)
+        else if (request.Op != OpCode.Multi || SendInline?.Invoke() != true)
         {
             _work.Wake();
         }
     }
 
     /// <summary>
-    /// Counts a waiting request that its caller has given up, and lets go of such requests once they are the greater part: while no
-    /// server can be reached they would otherwise pile up until nobody's request is accepted any more.
+    /// Counts a request that was cancelled while queued, and purges such requests once they make up most of the queue. During an outage
+    /// they would otherwise fill the queue and cause new requests to be rejected.
     /// </summary>
     internal void NoteAbandoned()
     {
@@ -114,15 +126,14 @@ internal sealed class RequestQueue
         }
     }
 
-    /// <summary>Blocks until there may be something to send, or the time has passed, or <see cref="Wake"/> was called. Only for the writer.</summary>
+    /// <summary>Blocks until there may be work, the timeout elapses, or <see cref="Wake"/> is called. Called only by the writer.</summary>
     internal void WaitForWork(TimeSpan atMost) => _work.Wait(atMost, _hasWork);
 
     /// <summary>
-    /// Lets other threads run first, the server's too if it is on this machine, when many requests are under way: there will be more to
-    /// send, or to read, a moment later. Without this, a loaded client hands over requests and replies one at a time, and pays a switch
-    /// of threads for each. A request that has the client to itself never waits.
+    /// Yields the CPU when many requests are in flight, so that more requests or replies accumulate and are handled as one batch. Otherwise
+    /// a busy client pays for a context switch per request. A lightly loaded client never yields.
     /// </summary>
-    internal void GiveWayIfPipelined()
+    internal void YieldIfPipelined()
     {
         if (Volatile.Read(ref _inFlightCount) >= Pipelined)
         {
@@ -130,12 +141,12 @@ internal sealed class RequestQueue
         }
     }
 
-    /// <summary>Lets the writer look around although there is nothing to send.</summary>
+    /// <summary>Wakes the writer even if there is nothing to send, so that it notices a stop request.</summary>
     internal void Wake() => _work.Interrupt();
 
     /// <summary>
-    /// Writes queued requests into the buffer, as many as the limits allow, and counts them as in flight from then on: whatever
-    /// happens to the buffer, their bytes may have left. Only for the writer.
+    /// Encodes as many queued requests as the limits allow and marks them as in flight. From then on their outcome is unknown if the
+    /// connection fails, even if the socket write itself fails. Called only by the writer.
     /// </summary>
     /// <returns>True if the buffer holds something to send.</returns>
     internal bool TakeBatch(JuteWriter writer, int batchBytes, int maxRequestBytes)
@@ -174,12 +185,12 @@ internal sealed class RequestQueue
         return writer.Length > 0;
     }
 
-    /// <summary>The number of a frame that is sent before the requests of a connection.</summary>
+    /// <summary>Allocates an xid for a handshake frame. Must not be called while a writer is running.</summary>
     internal int TakeXid() => _xid = Protocol.Xid.After(_xid);
 
-    /// <summary>Takes the oldest request in flight, to which the next ordinary reply belongs.</summary>
-    /// <exception cref="ProtocolException">The reply is not for that request: the stream is broken.</exception>
-    internal PendingRequest TakeAnswered(int xid)
+    /// <summary>Dequeues the oldest in-flight request. The server replies in request order, so the next reply must belong to it.</summary>
+    /// <exception cref="ProtocolException">The reply's xid does not match that request.</exception>
+    internal PendingRequest DequeueForReply(int xid)
     {
         bool wasFull;
         lock (_inFlightGate)
@@ -190,7 +201,7 @@ internal sealed class RequestQueue
             }
 
             wasFull = _inFlight.Count >= _maxInFlight;
-            _lastAnswered = _inFlight.Dequeue();
+            _replyInProgress = _inFlight.Dequeue();
             Volatile.Write(ref _inFlightCount, _inFlight.Count);
         }
 
@@ -199,11 +210,13 @@ internal sealed class RequestQueue
             _work.Wake();
         }
 
-        return _lastAnswered;
+        return _replyInProgress;
     }
 
-    /// <summary>Call when the request that was taken last is completed: if it could not be read, it is settled with those in flight.</summary>
-    internal void AnswerRead() => _lastAnswered = null;
+    /// <summary>
+    /// Marks the request from <see cref="DequeueForReply"/> as completed. Until then, <see cref="FailInFlight"/> still treats it as in flight.
+    /// </summary>
+    internal void ReplyProcessed() => _replyInProgress = null;
 
     /// <summary>When the oldest request in flight was sent, as a timestamp of the clock; null if there is none.</summary>
     internal long? OldestSentAt()
@@ -215,21 +228,21 @@ internal sealed class RequestQueue
     }
 
     /// <summary>
-    /// Completes all requests in flight as unknown, and the one whose reply could not be read. Requests that wait to be sent stay. For
-    /// the session, after the writer has stopped: what callers do next must not meet the connection that is gone.
+    /// Fails all in-flight requests with an unknown outcome, including one whose reply was malformed. Unsent requests stay queued. The
+    /// writer must have stopped, so that the callers' retries cannot be written to the dead connection.
     /// </summary>
     internal void FailInFlight(string reason, Exception? cause)
     {
         List<PendingRequest> lost = [];
         lock (_inFlightGate)
         {
-            if (_lastAnswered is not null)
+            if (_replyInProgress is not null)
             {
-                lost.Add(_lastAnswered);
+                lost.Add(_replyInProgress);
             }
 
             lost.AddRange(_inFlight);
-            _lastAnswered = null;
+            _replyInProgress = null;
             _inFlight.Clear();
             Volatile.Write(ref _inFlightCount, 0);
         }
@@ -237,7 +250,7 @@ internal sealed class RequestQueue
         lost.ForEach(request => request.Fail(new OutcomeUnknownException(reason, cause)));
     }
 
-    /// <summary>Refuses everything that waits to be sent, and everything that comes later. For the session, after the writer has stopped.</summary>
+    /// <summary>Fails all unsent requests and rejects future ones. Called by the session thread after the writer has stopped.</summary>
     internal void End(SessionEnd end, string? reason)
     {
         PendingRequest[] waiting;

@@ -2,12 +2,12 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>What a server needs to resume a session: always the last values received, id and password together.</summary>
+/// <summary>The id and password needed to resume a session, and its negotiated timeout, from the most recent connect response.</summary>
 internal sealed record SessionIdentity(long Id, byte[] Password, TimeSpan Timeout)
 {
     private const int PasswordLength = 16;
 
-    /// <summary>The identity that asks for a new session.</summary>
+    /// <summary>The identity to send when requesting a new session.</summary>
     internal static SessionIdentity None { get; } = new(0, new byte[PasswordLength], TimeSpan.Zero);
 
     internal static SessionIdentity From(ConnectResponse response) =>

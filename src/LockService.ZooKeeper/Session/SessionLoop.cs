@@ -7,15 +7,31 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>
-/// Decides over a session's life, on a thread of its own: connect, resume or end, read until the connection breaks, settle what was in
-/// flight, connect again. <see cref="ConnectionReader"/> and <see cref="ConnectionWriter"/> are the two halves of one connection.
-/// </summary>
+/// <summary>Runs a ZooKeeper session over a series of connections, until it is closed, expires or fails to authenticate.</summary>
+/// <remarks>
+/// <para>
+/// Each iteration of the loop does the following:
+/// <list type="number">
+/// <item>Connect to the next server, and run the <see cref="Handshake"/>.</item>
+/// <item>Start a <see cref="ConnectionWriter"/>, and pass received frames to the <see cref="ConnectionReader"/> until the connection
+/// breaks.</item>
+/// <item>Stop the writer, and fail the in-flight requests with an unknown outcome.</item>
+/// <item>Wait for the <see cref="Backoff"/> delay.</item>
+/// </list>
+/// </para>
+/// <para>
+/// Threading: the loop runs on a dedicated session thread, which also reads the socket and is the only thread that changes the status. It
+/// never runs callers' continuations. Other threads only queue requests, change watches, replace the server list, or close the session.
+/// </para>
+/// <para>
+/// Invariants: at most one connection is open at a time, no request is resent, and an ended session is never replaced by a new one.
+/// </para>
+/// </remarks>
 internal sealed partial class SessionLoop : ClientSession
 {
     /// <summary>
-    /// How long TCP may take to connect, within the attempt's share of the session timeout: an address that swallows packets must not use
-    /// up what is left of the session. One second is the first retransmission of a lost SYN, which the next round makes anyway.
+    /// The timeout for the TCP connect, so that an address that drops packets cannot use up the session timeout. TCP would retransmit a
+    /// lost SYN after one second; the next round of attempts has the same effect.
     /// </summary>
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(1);
 
@@ -38,7 +54,7 @@ internal sealed partial class SessionLoop : ClientSession
         : base(options)
     {
         _logger = logger;
-        _reader = new ConnectionReader(Requests, Watches, Life, logger);
+        _reader = new ConnectionReader(Requests, Watches, Liveness, logger);
         _backoff = new Backoff(options.Clock);
         _refusals = new SilentRefusals(options.Clock);
         _servers = new ServerList(options.Servers.Servers, new NameResolver());
@@ -46,7 +62,7 @@ internal sealed partial class SessionLoop : ClientSession
         new Thread(Run) { IsBackground = true, Name = "zookeeper-session" }.Start();
     }
 
-    /// <summary>Read under the lock: whoever stops either sees the connection and aborts it, or is seen here.</summary>
+    /// <summary>Read under the lock, so that a concurrent close either sees the new connection and aborts it, or is seen here.</summary>
     private bool Stopped
     {
         get
@@ -111,8 +127,8 @@ internal sealed partial class SessionLoop : ClientSession
         Finish(end ?? SessionEnd.Closed);
     }
 
-    /// <summary>The whole life of one connection.</summary>
-    /// <returns>Why the session has ended; null if it was stopped before the connection was made.</returns>
+    /// <summary>Opens one connection and serves it until it breaks (which throws) or the session ends.</summary>
+    /// <returns>Why the session ended, or null if the client was closed before it connected.</returns>
     private SessionEnd? Attempt(ServerAddress server)
     {
         using var connection = new FrameConnection(server, Options.MaxReplyBytes, Options.Clock, Options.InProcess);
@@ -143,7 +159,7 @@ internal sealed partial class SessionLoop : ClientSession
 
         if (BitOperations.IsPow2(++_losses))
         {
-            // Less and less often: as long as ZooKeeper is away there is a failure each second.
+            // Log only the 1st, 2nd, 4th, 8th... failure, because an outage causes about one failure per second.
             Log.ConnectionLost(_logger, server?.ToString() ?? "any address", Identity.Id, failure.Message);
         }
 
@@ -163,11 +179,12 @@ internal sealed partial class SessionLoop : ClientSession
         }
     }
 
-    /// <summary>
-    /// Leaves every server its share of the session timeout, so that all can be tried before the session is lost; and a third at most, since
-    /// a server that is just starting now and then accepts a connection and never answers, and may be the only one. After a round
-    /// in which nobody answered in time the next shares are larger: a machine with too much to do may need longer for every answer.
-    /// </summary>
+    /// <summary>Returns the timeout for one connection attempt.</summary>
+    /// <remarks>
+    /// The session timeout is divided among the servers, so that all can be tried before the session expires. One attempt gets at most a
+    /// third, because a starting server sometimes accepts a connection and never responds, and it may be the only server. After each round
+    /// of timeouts the limit grows, because an overloaded machine may need longer for every handshake.
+    /// </remarks>
     private TimeSpan AttemptLimit()
     {
         TimeSpan timeout = Identity.Timeout > TimeSpan.Zero ? Identity.Timeout : Options.SessionTimeout;
@@ -186,8 +203,8 @@ internal sealed partial class SessionLoop : ClientSession
         }
     }
 
-    /// <summary>Makes the connection ready for requests.</summary>
-    /// <returns>Null once established, or why the session has ended.</returns>
+    /// <summary>Runs the handshake, which makes the connection ready for requests.</summary>
+    /// <returns>Null on success, or <see cref="SessionEnd.Expired"/> if the session could not be resumed.</returns>
     private SessionEnd? Establish(FrameConnection connection)
     {
         using var handshake = new Handshake(connection, Options);
@@ -198,7 +215,7 @@ internal sealed partial class SessionLoop : ClientSession
         }
 
         Identity = identity;
-        Life.Answered(asked);
+        Liveness.Answered(asked);
         Authenticate(handshake);
         connection.SetIdleLimit(Identity.Timeout * 2 / 3);
         handshake.RegisterWatches(_reader.LastZxid, Watches.Reconnect());
@@ -215,7 +232,7 @@ internal sealed partial class SessionLoop : ClientSession
         }
         catch (CredentialIgnoredException e) when (_refusals.AddIgnoredCredential())
         {
-            throw new AuthenticationRefusedException($"{e.Reason}, time after time.");
+            throw new AuthenticationRefusedException($"{e.Reason}, on several attempts in a row.");
         }
     }
 
@@ -230,7 +247,7 @@ internal sealed partial class SessionLoop : ClientSession
 
         _everConnected = true;
         _refusals.Reset();
-        // What goes as it should is no news, unless it did not before.
+        // A connection is worth an Information entry only if a failure was logged before it.
         Log.Connected(
             _logger,
             _losses > 0 ? LogLevel.Information : LogLevel.Debug,
@@ -240,7 +257,7 @@ internal sealed partial class SessionLoop : ClientSession
         );
         _losses = 0;
         SetStatus(new SessionStatus(SessionState.Connected, connection.Server, null, Options.Clock.GetTimestamp()));
-        var writer = new ConnectionWriter(connection, Requests, Life, Options, Identity.Timeout / 3);
+        var writer = new ConnectionWriter(connection, Requests, Liveness, Options, Identity.Timeout / 3);
         writer.Start();
         string reason = "the connection was lost.";
         Exception? cause = null;
@@ -274,11 +291,11 @@ internal sealed partial class SessionLoop : ClientSession
         {
             if (!connection.HasFrame)
             {
-                Requests.GiveWayIfPipelined();
+                Requests.YieldIfPipelined();
             }
 
             var frame = new JuteReader(connection.ReadFrame());
-            if (_reader.TakeIn(ref frame) is { } end)
+            if (_reader.ProcessFrame(ref frame) is { } end)
             {
                 return end;
             }
@@ -320,8 +337,10 @@ internal sealed partial class SessionLoop : ClientSession
         [LoggerMessage(
             5,
             LogLevel.Critical,
-            "Every ZooKeeper server has refused session 0x{SessionId:x} without an answer for {Seconds} s. Unless the ensemble has lost its quorum, "
-                + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a backup"
+            "Every ZooKeeper server has rejected session 0x{SessionId:x} without a response for {Seconds} s. Unless the ensemble has lost its quorum, "
+                + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a plain copy of its files. "
+                + "In that case do not just restart the service, because fencing tokens would go back. "
+                + "Stop all instances, then run `lockctl backup` on ZooKeeper's data and `lockctl restore` (docs/operations/backup-and-restore.md)"
         )]
         internal static partial void RefusedByAll(ILogger logger, long sessionId, long zxid, double seconds);
     }

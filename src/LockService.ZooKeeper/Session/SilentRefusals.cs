@@ -1,28 +1,33 @@
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>A server closed the connection instead of answering the first frame, which may mean several things.</summary>
+/// <summary>The server closed the connection instead of responding to the connect request. The message lists the possible causes.</summary>
 internal sealed class SilentRefusalException(Exception cause)
     : IOException(
-        "The server closed the connection without an answer: it is not serving, or has too many connections from here (maxClientCnxns), or its data is older than what this session has seen, or it expects TLS or a client certificate.",
+        "The server closed the connection without a response: it is not serving, or has too many connections from this host (maxClientCnxns), or its data is older than what this session has seen, or it expects TLS or a client certificate.",
         cause
     );
 
-/// <summary>A server closed the connection instead of answering a credential: some refuse like that, and one that just ends does too.</summary>
-internal sealed class CredentialIgnoredException(string reason, Exception cause) : IOException($"Perhaps a refusal: {reason}.", cause)
+/// <summary>
+/// The server closed the connection instead of responding to a credential. Some versions reject credentials this way, but the server may
+/// also have just shut down.
+/// </summary>
+internal sealed class CredentialIgnoredException(string reason, Exception cause)
+    : IOException($"Authentication may have failed: {reason}.", cause)
 {
     internal string Reason => reason;
 }
 
-/// <summary>
-/// Notices when nothing but silent refusals has come for longer than a session lasts. Servers refuse like that for ever when their data
-/// is older than what the session has seen, as after a restore from a backup; no retry helps then, and going on with a new session
-/// would hide that acknowledged changes are lost.
-/// </summary>
+/// <summary>Detects servers that persistently close the connection during the handshake without a response.</summary>
+/// <remarks>
+/// Servers do this indefinitely if their data is older than the session's last zxid, for example after a restore from a backup. Retrying
+/// cannot help, and opening a new session would hide the loss of acknowledged writes, so the session logs a critical message once it has
+/// lasted for a session timeout. Used only by the session thread.
+/// </remarks>
 internal sealed class SilentRefusals(TimeProvider clock)
 {
     /// <summary>
-    /// Closed connections at the moment of an authentication that are taken for a refusal. An ending server closes one, or by bad luck
-    /// two; trying for ever would never tell the operator of a wrong password.
+    /// After this many consecutive disconnects during authentication, the credentials count as rejected. A server shutdown explains one or
+    /// two, but retrying forever would never report a wrong password to the operator.
     /// </summary>
     private const int CredentialsIgnored = 3;
 
@@ -30,16 +35,18 @@ internal sealed class SilentRefusals(TimeProvider clock)
     private bool _raised;
     private int _ignored;
 
-    /// <summary>Something else came: an answer, or no connection at all, in which case the server in question may be the one that is up to date.</summary>
+    /// <summary>
+    /// Restarts the detection after any other result. An unreachable server counts too, because it may be the one with up-to-date data.
+    /// </summary>
     internal void Reset() => (_since, _raised) = (null, false);
 
-    /// <summary>An authentication was answered, so that what was ignored before was no refusal.</summary>
+    /// <summary>Resets the count of disconnects during authentication.</summary>
     internal void CredentialAccepted() => _ignored = 0;
 
-    /// <returns>True if it has happened so often, without an accepted one in between, that it is a refusal.</returns>
+    /// <returns>True if the credentials should now be treated as rejected.</returns>
     internal bool AddIgnoredCredential() => ++_ignored >= CredentialsIgnored;
 
-    /// <returns>True once per series: the time for an alarm.</returns>
+    /// <returns>True, once per series, when the silent rejections have lasted for <paramref name="sessionTimeout"/>.</returns>
     internal bool Add(TimeSpan sessionTimeout)
     {
         _since ??= clock.GetTimestamp();

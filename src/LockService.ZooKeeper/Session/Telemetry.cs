@@ -5,8 +5,8 @@ using System.Diagnostics.Metrics;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// The meter and the activity source of all clients of this process, both named <c>LockService.ZooKeeper</c>. Tags have few values and
-/// never hold paths: paths are without number, and some of them are secrets.
+/// The meter and activity source shared by all clients in the process, both named <c>LockService.ZooKeeper</c>. Tags never contain paths,
+/// which have unbounded cardinality and can contain secrets.
 /// </summary>
 internal static class Telemetry
 {
@@ -20,7 +20,7 @@ internal static class Telemetry
     internal static readonly Histogram<double> RequestDuration = s_meter.CreateHistogram(
         "zookeeper.client.request.duration",
         "s",
-        "From the call to the completion of a request, the wait for a connection included.",
+        "Time from the call to the completion of a request, including any wait for a connection.",
         null,
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5] }
     );
@@ -30,31 +30,32 @@ internal static class Telemetry
 
     static Telemetry()
     {
-        // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
+        // Observable counters report 0 from the start. An alert on an increase would miss the first event if the series did not exist
+        // before it.
         s_meter.CreateObservableCounter(
             "zookeeper.client.reconnects",
             () => Interlocked.Read(ref s_reconnects),
             "{connection}",
-            "Connections of a session after its first one."
+            "Connections established after a session's first connection."
         );
         s_meter.CreateObservableCounter("zookeeper.client.session.ends", EndsByReason, "{session}", "Sessions that have ended, by reason.");
         s_meter.CreateObservableUpDownCounter(
             "zookeeper.client.requests.in_flight",
             () => Sum(session => session.InFlight),
             "{request}",
-            "Requests sent and not answered yet."
+            "Requests that were sent and await a reply."
         );
         s_meter.CreateObservableUpDownCounter(
             "zookeeper.client.requests.queued",
             () => Sum(session => session.Queued),
             "{request}",
-            "Requests that wait to be sent."
+            "Requests waiting to be sent."
         );
         s_meter.CreateObservableUpDownCounter(
             "zookeeper.client.watches",
             () => Sum(session => session.Watches.Count),
             "{watch}",
-            "Watches that wait for an event."
+            "Watches waiting for an event."
         );
         s_meter.CreateObservableUpDownCounter(
             "zookeeper.client.sessions",
@@ -64,7 +65,7 @@ internal static class Telemetry
         );
     }
 
-    /// <summary>Whether anybody wants to know about single requests; all that a request costs if nobody does.</summary>
+    /// <summary>Whether a listener wants per-request telemetry. Without a listener, this check is the only cost per request.</summary>
     internal static bool ObservesRequests => RequestDuration.Enabled || Activities.HasListeners();
 
     internal static void Started(SessionLoop session) => s_sessions.TryAdd(session, true);

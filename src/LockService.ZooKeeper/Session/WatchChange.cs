@@ -2,23 +2,25 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>
-/// What a request changes about the watches, on this side and on the server's. What the server holds when it carries out a request
-/// follows from the requests written before; hence the first step happens when the bytes are written, in their order, and the others
-/// when the reply is read, before the next frame is.
-/// </summary>
+/// <summary>The effect of one request on the session's watch tables.</summary>
+/// <remarks>
+/// The server executes requests in wire order, so the client's model of the server's registrations is updated in <see cref="Writing"/>, as
+/// the request is encoded. The other callbacks run on the session thread when the reply is read, before the next frame.
+/// </remarks>
 internal abstract class WatchChange
 {
-    /// <summary>The request is being written; by the writer alone.</summary>
+    /// <summary>Called by the writer as it encodes the request.</summary>
     internal virtual void Writing() { }
 
-    /// <summary>The server has carried it out.</summary>
+    /// <summary>
+    /// Called when the request succeeded. <paramref name="kept"/> is the kind of watch that the server registered, if any.
+    /// </summary>
     internal abstract void Done(WatchKind? kept);
 
-    /// <summary>The server has refused it.</summary>
-    internal virtual void Refused() { }
+    /// <summary>Called when the server rejected the request.</summary>
+    internal virtual void Rejected() { }
 
-    /// <summary>It was carried out, but the caller had left.</summary>
+    /// <summary>Called after <see cref="Done"/> if the caller had already cancelled.</summary>
     internal virtual void Abandoned() { }
 }
 
@@ -27,8 +29,11 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
 {
     private bool _asks;
 
-    /// <summary>Whether the read must ask for a watch, because no persistent registration reports the same. Decided when it is written.</summary>
-    internal bool Asks() => _asks = requests.Table.MustAsk(asked, serverPath);
+    /// <summary>
+    /// Decides, as the read is encoded, whether to set its watch flag. The flag is omitted if a persistent registration covers the same
+    /// events.
+    /// </summary>
+    internal bool Asks() => _asks = requests.Table.NeedsWatchFlag(asked, serverPath);
 
     internal override void Done(WatchKind? kept)
     {
@@ -38,10 +43,11 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
         }
 
         requests.Table.Add(kind, serverPath, watch);
-        watch.OnRemove(cancellation => requests.RemoveAsync(kind, serverPath, watch, cancellation));
+        watch.OnRemove(cancellationToken => requests.RemoveAsync(kind, serverPath, watch, cancellationToken));
 
-        // The registration it relied on was refused, or removed, while it was on its way.
-        if (!_asks && requests.Table.MustAsk(kind, serverPath))
+        // The read relied on a persistent registration that was rejected or removed while the read was in flight. The server will not
+        // report changes, so fire the watch to make its owner read again.
+        if (!_asks && requests.Table.NeedsWatchFlag(kind, serverPath))
         {
             requests.Table.Wake(serverPath, WatcherType.Any);
         }
@@ -50,7 +56,7 @@ internal sealed class OneShotWatching(WatchRequests requests, WatchKind asked, s
     internal override void Abandoned() => watch.Dispose();
 }
 
-/// <summary>The addition of a persistent watch.</summary>
+/// <summary>A request that adds a persistent watch.</summary>
 internal sealed class PersistentWatching(WatchTable table, string serverPath, PersistentWatch watch) : WatchChange
 {
     internal override void Writing() => table.Persistent.NoteRegistered(serverPath, watch.Scope);
@@ -59,17 +65,18 @@ internal sealed class PersistentWatching(WatchTable table, string serverPath, Pe
     {
         watch.IsActive = true;
 
-        // Servers before 3.9 keep one mode for a path: from now on it reports no more what the one-shot watches of the children wait for.
+        // Servers before 3.9 keep one mode per path, so the recursive watch has replaced any one-shot child watch. Fire the child watches
+        // to make their owners read again.
         if (watch.Scope == WatchScope.Subtree)
         {
             table.Wake(serverPath, WatcherType.Children);
         }
     }
 
-    internal override void Refused() => table.Persistent.NoteRefused(serverPath, watch);
+    internal override void Rejected() => table.Persistent.NoteRejected(serverPath, watch);
 }
 
-/// <summary>The removal of watches that nobody on this side needed when it was asked for.</summary>
+/// <summary>A request that removes a server registration which no local watch needed when the request was queued.</summary>
 internal sealed class WatchRemoval(WatchTable table, string serverPath, WatcherType type) : WatchChange
 {
     internal override void Writing()
@@ -80,6 +87,8 @@ internal sealed class WatchRemoval(WatchTable table, string serverPath, WatcherT
         }
     }
 
-    /// <summary>A watch that is there now came with a read on its way at the same time, and was taken away with the others.</summary>
+    /// <summary>
+    /// A concurrent read may have set a watch that the server has now removed too. Fire such watches to make their owners read again.
+    /// </summary>
     internal override void Done(WatchKind? kept) => table.Wake(serverPath, type);
 }

@@ -2,10 +2,14 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>The requests of a session that set and remove watches.</summary>
+/// <summary>
+/// Sends the requests that set and remove a session's watches, and keeps the <see cref="WatchTable"/> consistent with them.
+/// </summary>
 internal sealed class WatchRequests(ClientSession session, Chroot chroot)
 {
-    /// <summary>Held while a watch comes or goes on this side and the request for it is queued: both happen in the same order.</summary>
+    /// <summary>
+    /// Held while the table is changed and the matching request is queued, so that the server sees the changes in the same order.
+    /// </summary>
     private readonly Lock _order = new();
 
     internal WatchTable Table => session.Watches;
@@ -16,31 +20,31 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         WatchKind kind,
         string serverPath,
         string path,
-        CancellationToken cancellation
+        CancellationToken cancellationToken
     )
         where TMessage : struct, IMessage<TReply>
     {
         var watch = new Watch(path);
         var change = new OneShotWatching(this, kind, serverPath, watch);
         var request = new PendingRequest<TMessage, TReply>(message(serverPath, change.Asks), path) { Change = change };
-        TReply value = await session.Send(request, cancellation).ConfigureAwait(false);
+        TReply value = await session.Send(request, cancellationToken).ConfigureAwait(false);
         return new Watched<TReply>(value, watch);
     }
 
-    internal async Task<Watched<NodeData>?> ReadDataAsync(string serverPath, string path, CancellationToken cancellation)
+    internal async Task<Watched<NodeData>?> ReadDataAsync(string serverPath, string path, CancellationToken cancellationToken)
     {
         Watched<NodeData?> read = await ReadAsync<GetDataMessage, NodeData?>(
                 static (node, asks) => new GetDataMessage(node, asks),
                 WatchKind.Data,
                 serverPath,
                 path,
-                cancellation
+                cancellationToken
             )
             .ConfigureAwait(false);
         return read.Value is null ? null : new Watched<NodeData>(read.Value, read.Watch);
     }
 
-    internal async Task<PersistentWatch> AddAsync(string path, WatchScope scope, int bufferSize, CancellationToken cancellation)
+    internal async Task<PersistentWatch> AddAsync(string path, WatchScope scope, int bufferSize, CancellationToken cancellationToken)
     {
         string serverPath = chroot.Apply(path);
         var watch = new PersistentWatch(path, scope, bufferSize, chroot, RemoveAsync);
@@ -52,7 +56,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         lock (_order)
         {
             Table.Persistent.Add(serverPath, watch);
-            added = session.Send(request, cancellation);
+            added = session.Send(request, cancellationToken);
         }
 
         try
@@ -62,21 +66,21 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         }
         catch
         {
-            // What the server may hold by now reports to nobody, and is gone with the connection.
+            // If the server did register the watch, its events are ignored until the connection closes.
             Table.Persistent.Remove(serverPath, watch);
             throw;
         }
     }
 
-    internal Task RemoveAsync(WatchKind kind, string serverPath, Watch watch, CancellationToken cancellation)
+    internal Task RemoveAsync(WatchKind kind, string serverPath, Watch watch, CancellationToken cancellationToken)
     {
         lock (_order)
         {
-            return Table.Remove(kind, serverPath, watch) ? Release(kind, serverPath, watch.Path, cancellation) : Task.CompletedTask;
+            return Table.Remove(kind, serverPath, watch) ? Release(kind, serverPath, watch.Path, cancellationToken) : Task.CompletedTask;
         }
     }
 
-    private Task RemoveAsync(PersistentWatch watch, CancellationToken cancellation)
+    private Task RemoveAsync(PersistentWatch watch, CancellationToken cancellationToken)
     {
         string serverPath = chroot.Apply(watch.Path);
         lock (_order)
@@ -86,19 +90,19 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
                     watch.Scope == WatchScope.Subtree ? WatchKind.Recursive : WatchKind.Persistent,
                     serverPath,
                     watch.Path,
-                    cancellation
+                    cancellationToken
                 )
                 : Task.CompletedTask;
         }
     }
 
     /// <summary>
-    /// Asks the server to forget what nobody on this side needs any more: it keeps one entry for a connection and path, not one for each
-    /// watch. That it holds none is as good.
+    /// Removes the server's registration if no remaining watch needs it. The server keeps one registration per connection and path, which
+    /// all local watches share. A NoWatcher reply counts as success.
     /// </summary>
-    private Task Release(WatchKind gone, string serverPath, string path, CancellationToken cancellation)
+    private Task Release(WatchKind gone, string serverPath, string path, CancellationToken cancellationToken)
     {
-        if (Table.Superfluous(gone, serverPath) is not { } type)
+        if (Table.UnneededRegistration(gone, serverPath) is not { } type)
         {
             return Task.CompletedTask;
         }
@@ -106,7 +110,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         var message = new CheckWatchesMessage(serverPath, type, remove: true);
         return session.Send(
             new PendingRequest<CheckWatchesMessage, bool>(message, path) { Change = new WatchRemoval(Table, serverPath, type) },
-            cancellation
+            cancellationToken
         );
     }
 }

@@ -2,7 +2,10 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Session;
 
-/// <summary>The watches of a session by the server's path, the one-shot ones in the tables the server keeps them in.</summary>
+/// <summary>
+/// Tracks a session's watches by server path, and dispatches notifications to them. One-shot watches are keyed by <see cref="WatchKind"/>,
+/// as on the server. Thread-safe; watches are completed outside the lock.
+/// </summary>
 internal sealed class WatchTable
 {
     private static readonly WatchKind[] s_dataAndExist = [WatchKind.Data, WatchKind.Exist];
@@ -14,7 +17,7 @@ internal sealed class WatchTable
 
     internal PersistentWatchTable Persistent { get; } = new();
 
-    /// <summary>The watches that wait for an event, persistent ones included.</summary>
+    /// <summary>The number of pending one-shot watches plus the number of persistent watches.</summary>
     internal int Count
     {
         get
@@ -41,7 +44,7 @@ internal sealed class WatchTable
         watch.OnDispose(w => Remove(kind, serverPath, w));
     }
 
-    /// <returns>False if it was gone already, because it has fired or was removed before.</returns>
+    /// <returns>False if the watch had already fired or been removed.</returns>
     internal bool Remove(WatchKind kind, string serverPath, Watch watch)
     {
         lock (_gate)
@@ -61,24 +64,24 @@ internal sealed class WatchTable
     }
 
     /// <summary>
-    /// Completes the watches that the notification is for, and hands it to the persistent ones. One that nobody waits for is normal: it
-    /// was removed meanwhile.
+    /// Fires the matching one-shot watches and reports the event to the matching persistent watches. There may be none, if the watch was
+    /// removed in the meantime.
     /// </summary>
     internal void Notify(WatchEventType type, string serverPath)
     {
-        foreach (WatchKind kind in Concerned(type))
+        foreach (WatchKind kind in Matching(type))
         {
             Fire(kind, serverPath, type);
         }
 
-        foreach (PersistentWatch watch in Persistent.Concerned(type, serverPath))
+        foreach (PersistentWatch watch in Persistent.Matching(type, serverPath))
         {
             watch.Report(type, serverPath);
         }
     }
 
-    /// <summary>Whether a read must ask for its watch, because no persistent registration of the path reports the same.</summary>
-    internal bool MustAsk(WatchKind kind, string serverPath) =>
+    /// <summary>Whether a read must set its watch flag, because no persistent registration on the path covers the same events.</summary>
+    internal bool NeedsWatchFlag(WatchKind kind, string serverPath) =>
         Persistent.Registered(serverPath) switch
         {
             WatchScope.Node => false,
@@ -86,8 +89,11 @@ internal sealed class WatchTable
             _ => true,
         };
 
-    /// <summary>What the server may forget about a path, now that a watch of this kind is gone; null if the rest is still needed.</summary>
-    internal WatcherType? Superfluous(WatchKind gone, string serverPath)
+    /// <summary>
+    /// Returns the registration that can be removed from the server now that a watch of kind <paramref name="gone"/> was removed, or null
+    /// if other watches still need it.
+    /// </summary>
+    internal WatcherType? UnneededRegistration(WatchKind gone, string serverPath)
     {
         lock (_gate)
         {
@@ -101,14 +107,14 @@ internal sealed class WatchTable
 
             return gone switch
             {
-                WatchKind.Data or WatchKind.Exist when !wanted && !needsData && MustAsk(gone, serverPath) => WatcherType.Data,
-                WatchKind.Child when !wanted && !needsChild && MustAsk(gone, serverPath) => WatcherType.Children,
+                WatchKind.Data or WatchKind.Exist when !wanted && !needsData && NeedsWatchFlag(gone, serverPath) => WatcherType.Data,
+                WatchKind.Child when !wanted && !needsChild && NeedsWatchFlag(gone, serverPath) => WatcherType.Children,
                 _ => null,
             };
         }
     }
 
-    /// <summary>Completes the one-shot watches of a path as if they had fired, because the server may have forgotten them.</summary>
+    /// <summary>Fires a path's one-shot watches with a spurious event, because the server may have dropped their registration.</summary>
     internal void Wake(string serverPath, WatcherType type)
     {
         if (type is WatcherType.Data or WatcherType.Any)
@@ -123,11 +129,15 @@ internal sealed class WatchTable
         }
     }
 
-    /// <summary>
-    /// All watches for a new connection to register, in an order that leaves each path with the mode that reports everything: first the
-    /// one-shot ones, which are told what they missed; then the persistent ones, which replace them; last the children of nodes with a
-    /// recursive watch, which would not report them.
-    /// </summary>
+    /// <summary>Returns the watches to restore on a new connection.</summary>
+    /// <remarks>
+    /// The order matters, because servers before 3.9 keep only the last mode registered for a path:
+    /// <list type="number">
+    /// <item>One-shot watches, so that the server fires them if a change was missed.</item>
+    /// <item>Persistent watches, which replace the one-shot registrations and cover their events.</item>
+    /// <item>Child watches on paths that have a recursive watch, which does not report NodeChildrenChanged.</item>
+    /// </list>
+    /// </remarks>
     internal IReadOnlyList<(WatchKind Kind, string Path)> Reconnect()
     {
         (string Path, WatchScope Scope)[] persistent = Persistent.Reconnect();
@@ -148,8 +158,8 @@ internal sealed class WatchTable
     }
 
     /// <summary>
-    /// Tells the persistent watches that they have missed something, once they are registered again: requests of their owners are sent
-    /// after the registration, so that what they read now has no second gap behind it.
+    /// Reports a gap to every persistent watch after a reconnect. Must be called after the watches are restored, so that no change can be
+    /// missed between a consumer's re-read and the following events.
     /// </summary>
     internal void ReportGap()
     {
@@ -159,7 +169,7 @@ internal sealed class WatchTable
         }
     }
 
-    /// <summary>Tells every watch that the session is gone; without this they would wait forever.</summary>
+    /// <summary>Reports the end of the session to every watch, whose owner would otherwise wait forever.</summary>
     internal void End()
     {
         List<Watch>[] all;
@@ -173,7 +183,7 @@ internal sealed class WatchTable
         Array.ForEach(Persistent.All(), watch => watch.End());
     }
 
-    private static WatchKind[] Concerned(WatchEventType type) =>
+    private static WatchKind[] Matching(WatchEventType type) =>
         type switch
         {
             WatchEventType.NodeCreated or WatchEventType.NodeDataChanged => s_dataAndExist,

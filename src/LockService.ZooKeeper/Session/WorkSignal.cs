@@ -1,8 +1,8 @@
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>
-/// How the writer is woken. Nobody takes a lock, and nobody calls into the kernel, to wake a thread that is awake: under load almost
-/// every request comes while the one before it is being sent.
+/// Wakes the writer thread. If the writer is already awake, which is almost always the case under load, <see cref="Wake"/> takes no lock
+/// and makes no system call.
 /// </summary>
 internal sealed class WorkSignal
 {
@@ -10,16 +10,19 @@ internal sealed class WorkSignal
     private bool _sleeping;
     private bool _raised;
 
-    /// <summary>Blocks until the signal, or until the time has passed. One thread at a time.</summary>
-    /// <param name="atMost">The time.</param>
-    /// <param name="hasWork">Whether there is something to do already; whoever makes it true calls <see cref="Wake"/> afterwards.</param>
+    /// <summary>Blocks until signalled or until the timeout elapses. Only one thread may wait.</summary>
+    /// <param name="atMost">The timeout.</param>
+    /// <param name="hasWork">
+    /// Returns true if work is already available. A producer must call <see cref="Wake"/> after making it true.
+    /// </param>
     internal void Wait(TimeSpan atMost, Func<bool> hasWork)
     {
         lock (_gate)
         {
             _sleeping = true;
 
-            // Either we see the work here, or who brought it sees us asleep: each side writes first and reads then.
+            // Prevents a lost wake-up. We set _sleeping and then check for work; a producer adds work and then checks _sleeping. With a
+            // barrier on both sides, at least one sees the other's write.
             Interlocked.MemoryBarrier();
             if (!_raised && !hasWork())
             {
@@ -31,7 +34,7 @@ internal sealed class WorkSignal
         }
     }
 
-    /// <summary>Tells that there may be work.</summary>
+    /// <summary>Signals that work may be available.</summary>
     internal void Wake()
     {
         Interlocked.MemoryBarrier();
@@ -50,7 +53,7 @@ internal sealed class WorkSignal
         }
     }
 
-    /// <summary>Ends the present wait, or the next one, although there is no work.</summary>
+    /// <summary>Ends the current or the next wait, even if there is no work.</summary>
     internal void Interrupt()
     {
         lock (_gate)

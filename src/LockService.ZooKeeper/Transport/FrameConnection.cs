@@ -6,19 +6,20 @@ using LockService.ZooKeeper.Protocol;
 
 namespace LockService.ZooKeeper.Transport;
 
-/// <summary>
-/// A connection, plain or encrypted, that carries length-prefixed frames. Blocking on purpose: one thread reads and one writes, so that a starved thread
-/// pool can neither delay a ping nor the reading of its answer.
-/// </summary>
+/// <summary>A TCP, TLS or in-process connection that carries length-prefixed frames.</summary>
+/// <remarks>
+/// I/O is deliberately blocking, on one dedicated reader thread and one writer thread, so that a starved thread pool cannot delay pings or
+/// their replies and expire the session. Any thread may call <see cref="Abort"/>.
+/// </remarks>
 internal sealed class FrameConnection : IDisposable
 {
     private const int UsualBuffer = 64 * 1024;
     private const int LargestKept = 1024 * 1024;
 
-    /// <summary>How soon an attempt to connect notices that it was aborted.</summary>
+    /// <summary>How often a pending connect checks whether it was aborted.</summary>
     private static readonly TimeSpan s_abortInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Null for a connection within this process.</summary>
+    /// <summary>Null for an in-process connection.</summary>
     private readonly Socket? _socket;
     private readonly Func<Stream>? _inProcess;
     private readonly ServerAddress _server;
@@ -31,11 +32,13 @@ internal sealed class FrameConnection : IDisposable
     private int _end;
     private volatile bool _aborted;
 
-    /// <summary>Makes a connection that is not open yet, so that <see cref="Abort"/> works from the beginning.</summary>
-    /// <param name="server">Where to connect to.</param>
-    /// <param name="maxFrame">The largest frame that is accepted.</param>
-    /// <param name="clock">Times the opening.</param>
-    /// <param name="inProcess">Opens the connection instead, to a server in this process.</param>
+    /// <summary>
+    /// Creates the connection without opening it, so that another thread can <see cref="Abort"/> it during <see cref="Open"/>.
+    /// </summary>
+    /// <param name="server">The server to connect to.</param>
+    /// <param name="maxFrame">The maximum size of a received frame, in bytes.</param>
+    /// <param name="clock">The time source for the timeouts of <see cref="Open"/>.</param>
+    /// <param name="inProcess">If set, opens a stream to an in-process server instead of a socket.</param>
     internal FrameConnection(ServerAddress server, int maxFrame, TimeProvider clock, Func<Stream>? inProcess = null)
     {
         _inProcess = inProcess;
@@ -49,19 +52,19 @@ internal sealed class FrameConnection : IDisposable
 
     internal IPEndPoint Server => _server.EndPoint;
 
-    /// <summary>Whether the next frame has arrived as a whole, so that <see cref="ReadFrame"/> will not block.</summary>
+    /// <summary>Whether a complete frame is buffered, so that <see cref="ReadFrame"/> will not block.</summary>
     internal bool HasFrame =>
         _end - _start >= sizeof(int) && _end - _start - sizeof(int) >= BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start));
 
-    /// <summary>Memory held for receiving; for the test that it is given back.</summary>
+    /// <summary>The size of the receive buffer. Tests use it to check that a large buffer is released.</summary>
     internal int BufferBytes => _buffer.Length;
 
-    /// <summary>Connects, and encrypts the connection if there are options for that.</summary>
-    /// <param name="connecting">How long TCP may take to connect.</param>
-    /// <param name="opening">How long everything may take until <see cref="SetIdleLimit"/> is called.</param>
-    /// <param name="tls">Null for a connection in clear.</param>
-    /// <exception cref="SocketException">Refused, unreachable, aborted, or not connected within the time.</exception>
-    /// <exception cref="TlsRefusedException">The connection could not be encrypted.</exception>
+    /// <summary>Connects, and performs the TLS handshake if TLS is configured.</summary>
+    /// <param name="connecting">The timeout for the TCP connect.</param>
+    /// <param name="opening">The total time allowed for all I/O until <see cref="SetIdleLimit"/> is called.</param>
+    /// <param name="tls">The TLS settings, or null for a plaintext connection.</param>
+    /// <exception cref="SocketException">The connect was refused, aborted or timed out, or the host is unreachable.</exception>
+    /// <exception cref="TlsRefusedException">The TLS handshake failed.</exception>
     internal void Open(TimeSpan connecting, TimeSpan opening, TlsOptions? tls)
     {
         if (_inProcess is not null)
@@ -77,7 +80,7 @@ internal sealed class FrameConnection : IDisposable
         _stream = tls is null ? _transport : TlsChannel.Open(_transport, tls, _server.Host);
     }
 
-    /// <summary>How long from now on a read or a write may make no progress before it fails with <see cref="SocketError.TimedOut"/>.</summary>
+    /// <summary>Sets how long each later read or write may block before it fails with <see cref="SocketError.TimedOut"/>.</summary>
     internal void SetIdleLimit(TimeSpan limit)
     {
         if (_transport is not null)
@@ -91,8 +94,8 @@ internal sealed class FrameConnection : IDisposable
     }
 
     /// <summary>Sends all bytes.</summary>
-    /// <exception cref="SocketException">The connection is lost; some of the bytes may have left.</exception>
-    /// <exception cref="IOException">As above, seen by TLS.</exception>
+    /// <exception cref="SocketException">The connection was lost. Some of the bytes may have been sent.</exception>
+    /// <exception cref="IOException">The TLS layer or the in-process stream failed. Some of the bytes may have been sent.</exception>
     internal void Send(ReadOnlySpan<byte> bytes)
     {
         try
@@ -107,7 +110,9 @@ internal sealed class FrameConnection : IDisposable
 
     /// <summary>Blocks for the next frame. The span is valid until the next call.</summary>
     /// <exception cref="SocketException">The connection is lost or has been idle for too long.</exception>
-    /// <exception cref="TlsRefusedException">As above, seen by TLS; also a refusal of our certificate, which TLS 1.3 tells this late.</exception>
+    /// <exception cref="TlsRefusedException">
+    /// The TLS layer failed. With TLS 1.3, a rejected client certificate is only reported here, at the first read.
+    /// </exception>
     /// <exception cref="EndOfStreamException">The server closed the connection.</exception>
     /// <exception cref="ProtocolException">The length is negative or above the limit.</exception>
     internal ReadOnlySpan<byte> ReadFrame()
@@ -125,7 +130,7 @@ internal sealed class FrameConnection : IDisposable
         return frame;
     }
 
-    /// <summary>Breaks the connection: both threads get an error from what they are blocked in. May be called by any thread.</summary>
+    /// <summary>Breaks the connection, which makes blocked reads and writes fail. May be called from any thread.</summary>
     internal void Abort()
     {
         _aborted = true;
@@ -141,11 +146,11 @@ internal sealed class FrameConnection : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // It is broken already, or not connected yet; Open looks at the flag.
+            // The socket is already closed, or not yet connected, in which case Connect checks _aborted.
         }
     }
 
-    /// <summary>Closes the socket. Only for the reading thread, after its last read.</summary>
+    /// <summary>Closes the socket. Must be called by the reader thread, after its last read.</summary>
     public void Dispose()
     {
         _stream?.Dispose();
@@ -154,11 +159,11 @@ internal sealed class FrameConnection : IDisposable
         _buffer = [];
     }
 
-    /// <summary>
-    /// Connects on a thread of its own, which can be given up. The usual way to limit the time, a non-blocking socket and a poll, is not
-    /// taken: the runtime never makes such a socket block again but emulates it, and every read then costs a failed call, a poll and a
-    /// wake-up (about a third of the client's CPU time, and 65 bytes a request).
-    /// </summary>
+    /// <summary>Runs a blocking connect on a helper thread, so that it can time out or be aborted.</summary>
+    /// <remarks>
+    /// The usual approach, a non-blocking connect and a poll, is too costly here. Once a socket has been non-blocking, .NET only emulates
+    /// blocking mode on it, and every read then costs a failed system call, a poll and a wake-up (about a third of the client's CPU time).
+    /// </remarks>
     private void Connect(Socket socket, TimeSpan atMost)
     {
         Exception? failure = null;
@@ -188,7 +193,7 @@ internal sealed class FrameConnection : IDisposable
             }
         }
 
-        // Aborted before the socket was connecting, which the system need not have kept in mind.
+        // An Abort that ran before the connect started may have had no effect on the socket.
         if (_aborted)
         {
             throw new SocketException((int)SocketError.OperationAborted);
@@ -212,7 +217,7 @@ internal sealed class FrameConnection : IDisposable
         }
     }
 
-    /// <summary>TLS wraps what the socket says.</summary>
+    /// <summary>Extracts the socket error that the TLS stream wrapped. Any other error on a socket connection is a TLS failure.</summary>
     private Exception Unwrapped(IOException e) =>
         _socket is null ? e
         : e.InnerException is SocketException inner ? inner
@@ -225,7 +230,7 @@ internal sealed class FrameConnection : IDisposable
             return;
         }
 
-        // One large reply must not leave every connection with a large buffer.
+        // Shrink the buffer again after a large reply.
         bool oversized = _buffer.Length > LargestKept && Math.Max(wanted, _end - _start) <= UsualBuffer;
         if (_buffer.Length - _start < wanted || oversized)
         {
@@ -243,7 +248,7 @@ internal sealed class FrameConnection : IDisposable
         }
     }
 
-    /// <summary>Moves what has not been read to the start of a buffer, which may be the present one.</summary>
+    /// <summary>Moves the unread bytes to the start of <paramref name="target"/>, which may be the current buffer.</summary>
     private void MoveTo(byte[] target)
     {
         _buffer.AsSpan(_start, _end - _start).CopyTo(target);

@@ -4,22 +4,24 @@ using System.Net.Sockets;
 namespace LockService.ZooKeeper.Transport;
 
 /// <summary>
-/// Finds the addresses of a name, each time anew. The system's resolver takes many seconds to say that it gets no answer, and can
-/// neither be limited nor interrupted: it is asked on a thread that is left alone after a while, and then, or when it fails, the addresses
-/// it gave last are still good enough to try. A session must not be lost to an outage of the name service. Used by one thread.
+/// Resolves host names with a timeout, and falls back to the last known addresses, so that a DNS outage cannot expire the session.
 /// </summary>
+/// <remarks>
+/// The system resolver can block for many seconds and cannot be cancelled, so each lookup runs on a helper thread that is abandoned after
+/// the timeout. Not thread-safe.
+/// </remarks>
 internal sealed class NameResolver(Func<string, IPAddress[]> system, TimeSpan limit)
 {
     private readonly Dictionary<string, IPAddress[]> _known = [];
 
-    /// <summary>Asks the system, for at most a second.</summary>
+    /// <summary>Uses the system resolver with a timeout of one second.</summary>
     internal NameResolver()
         : this(Dns.GetHostAddresses, TimeSpan.FromSeconds(1)) { }
 
-    /// <exception cref="SocketException">The name has no address, or none was found in time, and none is known from before.</exception>
+    /// <exception cref="SocketException">The lookup failed or timed out, and no earlier result is known.</exception>
     internal IPAddress[] Resolve(string host)
     {
-        // Taken as it is: the system's resolver refuses 0.0.0.0, which connects to this machine.
+        // Do not pass IP addresses to the resolver: it rejects 0.0.0.0, which is a valid way to reach the local host.
         if (IPAddress.TryParse(host, out IPAddress? address))
         {
             return [address];

@@ -3,14 +3,14 @@ using System.Net.Sockets;
 
 namespace LockService.ZooKeeper.Transport;
 
-/// <summary>One address to try.</summary>
-/// <param name="Host">The name it was found by, which the server's certificate must have.</param>
-/// <param name="EndPoint">The address.</param>
+/// <summary>One resolved address of a server.</summary>
+/// <param name="Host">The host name that was resolved, which the server's certificate must match.</param>
+/// <param name="EndPoint">The IP address and port.</param>
 internal sealed record ServerAddress(string Host, IPEndPoint EndPoint);
 
 /// <summary>
-/// Goes round the servers in an order shuffled once, through all addresses of a name before the next name. Names are resolved anew
-/// each time they come up. Used by one thread, except for <see cref="Replace"/>.
+/// Cycles through the servers in an order that is shuffled once, trying all addresses of a host name before the next name. A name is
+/// resolved again in every round. Only <see cref="Replace"/> is thread-safe.
 /// </summary>
 internal sealed class ServerList
 {
@@ -26,15 +26,15 @@ internal sealed class ServerList
         _servers = Shuffled(servers);
     }
 
-    /// <summary>Number of names.</summary>
+    /// <summary>The number of host names.</summary>
     internal int Count => _servers.Length;
 
-    /// <summary>From the next address on these are the servers. May be called by any thread.</summary>
+    /// <summary>Replaces the servers, starting with the next call to <see cref="Next"/>. May be called from any thread.</summary>
     internal void Replace(IReadOnlyList<ServerName> servers) => Interlocked.Exchange(ref _replacement, Shuffled(servers));
 
     /// <summary>The next address to try.</summary>
     /// <param name="roundEnded">True if this is the last address of the last name.</param>
-    /// <exception cref="SocketException">The name does not resolve; the next call takes the next name.</exception>
+    /// <exception cref="SocketException">The host name could not be resolved. The next call moves on to the next name.</exception>
     internal ServerAddress Next(out bool roundEnded)
     {
         if (Interlocked.Exchange(ref _replacement, null) is { } replacement)

@@ -3,29 +3,29 @@ using System.Net.Sockets;
 namespace LockService.ZooKeeper.Transport;
 
 /// <summary>
-/// A connected socket as a stream whose reads and writes block for a limited time. While a connection is being opened all of them
-/// together have one deadline, so that a server that trickles bytes cannot use up the session; afterwards each has a limit of its own.
+/// A blocking socket stream with timeouts. During the handshake all reads and writes share one deadline, so that a server that trickles
+/// bytes cannot use up the session timeout. Afterwards each read or write has its own timeout.
 /// </summary>
 internal sealed class SocketStream(Socket socket, TimeProvider clock, TimeSpan opening) : NetworkStream(socket, ownsSocket: false)
 {
     private readonly long _start = clock.GetTimestamp();
     private TimeSpan? _opening = opening;
 
-    /// <summary>Ends the opening. Not while another thread reads or writes.</summary>
+    /// <summary>Switches from the handshake deadline to a timeout per operation. Must not run concurrently with a read or write.</summary>
     internal void SetIdleLimit(TimeSpan limit)
     {
         _opening = null;
         SetTimeouts(limit);
     }
 
-    /// <exception cref="SocketException">The connection is lost, or nothing came in time.</exception>
+    /// <exception cref="SocketException">The connection was lost or the read timed out.</exception>
     public override int Read(Span<byte> buffer)
     {
         CheckDeadline();
         return Socket.Receive(buffer);
     }
 
-    /// <exception cref="SocketException">The connection is lost, or the server did not take the bytes in time.</exception>
+    /// <exception cref="SocketException">The connection was lost or the write timed out.</exception>
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         CheckDeadline();

@@ -5,16 +5,18 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.ZooKeeper.Transport;
 
 /// <summary>
-/// Encrypts a connection. .NET verifies chain and name by itself as long as no callback replaces that, and none does. Reads and writes
-/// stay blocking: <see cref="SslStream"/> lets one thread read while another writes.
+/// Adds TLS to a connection. No validation callback is set, so .NET's default chain and host name checks apply. <see cref="SslStream"/>
+/// allows one thread to block in a read while another writes.
 /// </summary>
 internal static class TlsChannel
 {
-    /// <summary>Shakes hands.</summary>
-    /// <param name="inner">The connected socket; its deadline bounds the handshake, and breaking it aborts the handshake.</param>
-    /// <param name="options">Whom to trust.</param>
+    /// <summary>Performs the TLS handshake.</summary>
+    /// <param name="inner">The connected socket's stream. Its deadline limits the handshake, and closing it aborts the handshake.</param>
+    /// <param name="options">The TLS settings.</param>
     /// <param name="host">The server's name in the connect string.</param>
-    /// <exception cref="TlsRefusedException">The server is not who it should be, does not want us, or does not speak TLS.</exception>
+    /// <exception cref="TlsRefusedException">
+    /// The server's certificate is not trusted, the server rejected the client, or the port does not use TLS.
+    /// </exception>
     internal static SslStream Open(Stream inner, TlsOptions options, string host)
     {
         string name = options.ServerName ?? host;
@@ -31,7 +33,7 @@ internal static class TlsChannel
                     ClientCertificateContext = material.Own is { } own
                         ? SslStreamCertificateContext.Create(own, material.Intermediates, offline: true)
                         : null,
-                    // A resumed handshake would skip the certificates.
+                    // A resumed TLS session would skip certificate verification and ignore rotated certificates.
                     AllowTlsResume = false,
                 }
             );
@@ -45,8 +47,8 @@ internal static class TlsChannel
                 throw;
             }
 
-            // Also what is the fault of our own settings, such as a certificate that was disposed of or a file that is gone: it may end no
-            // more than this attempt.
+            // This includes local errors, such as a disposed certificate or a missing file. They must fail only this attempt, not the
+            // session thread.
             throw new TlsRefusedException(name, e);
         }
     }
@@ -56,7 +58,7 @@ internal static class TlsChannel
         var policy = new X509ChainPolicy
         {
             RevocationMode = options.Revocation,
-            // A missing intermediate certificate is a mistake to correct, not a reason to wait for somebody's web server.
+            // Do not download missing intermediate certificates: that could stall a reconnect, and would hide a configuration error.
             DisableCertificateDownloads = options.Revocation == X509RevocationMode.NoCheck,
         };
         if (material.Authorities is { } authorities)
@@ -69,10 +71,10 @@ internal static class TlsChannel
     }
 }
 
-/// <summary>TLS did not come about, or broke. The reason in its message is the chain of reasons that lower layers gave.</summary>
+/// <summary>The TLS handshake or an established TLS stream failed. The message includes the messages of all inner exceptions.</summary>
 internal sealed class TlsRefusedException(string name, Exception cause) : IOException($"TLS with '{name}' failed: {Reasons(cause)}", cause)
 {
-    /// <summary>The outer exceptions say no more than "see inner exception".</summary>
+    /// <summary>Joins all messages in the chain, because the outer ones often say only "see inner exception".</summary>
     private static string Reasons(Exception? e)
     {
         var reasons = new List<string>();

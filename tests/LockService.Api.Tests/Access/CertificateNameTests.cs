@@ -6,7 +6,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>Whose certificate it is, as the file of principals tells it.</summary>
+/// <summary>Mapping client certificates to principals through the principals file.</summary>
 public sealed class CertificateNameTests : IDisposable
 {
     private readonly CertificateAuthority _authority = new();
@@ -17,7 +17,7 @@ public sealed class CertificateNameTests : IDisposable
     [InlineData("CN=ada", "subject")]
     [InlineData("ada.example", "host")]
     [InlineData("spiffe://example/id=ada", "uri")]
-    public void A_name_counts_as_what_it_is_and_as_nothing_else(string name, string kind)
+    public void Certificate_name_matches_only_an_entry_of_the_same_kind(string name, string kind)
     {
         KeyRing ring = KeyRing.Read(
             JsonSerializer.SerializeToUtf8Bytes(

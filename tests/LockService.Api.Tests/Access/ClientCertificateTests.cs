@@ -2,15 +2,20 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using LockService.Testing;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>A service that serves https itself: client certificates, and tokens of an issuer whom it asks for his keys.</summary>
+/// <summary>
+/// A service that terminates TLS itself: client certificates, and tokens whose signing keys come from OpenID Connect discovery.
+/// </summary>
+[Trait("Category", "Integration")]
 public sealed class ClientCertificateTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-https-");
@@ -19,7 +24,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     private readonly Uri _address = new($"https://localhost:{FreePort.Next()}");
     private readonly Uri _issuerAddress = new($"https://localhost:{FreePort.Next()}");
     private WebApplication _issuerSite = null!;
-    private ServiceProcess _service = null!;
+    private InProcessService _service = null!;
 
     public async Task InitializeAsync()
     {
@@ -29,12 +34,9 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         _issuerSite = await StartIssuerAsync();
         Say("first", ("ada", "use locks/ada.*"));
         File.CreateSymbolicLink(PathOf("present"), PathOf("first"));
-        _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        _service = await InProcessService.StartOnAsync(
             "",
-            [$"SSL_CERT_FILE={PathOf("authority.crt")}"],
             [
-                $"--LockService:DataDirectory={PathOf("data")}",
                 $"--LockService:KeyFile={PathOf("present/keys.json")}",
                 $"--LockService:ClientAuthorityFile={PathOf("authority.crt")}",
                 $"--LockService:TokenAuthority={_issuerAddress}",
@@ -42,7 +44,11 @@ public sealed class ClientCertificateTests : IAsyncLifetime
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
             ],
-            _address
+            _address,
+            services =>
+                services.ConfigureAll<JwtBearerOptions>(jwt =>
+                    jwt.BackchannelHttpHandler = new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = _authority.Trust() } }
+                )
         );
         await _service.ReadyAsync();
     }
@@ -57,7 +63,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_certificate_counts_if_an_authority_that_is_named_issued_it_and_the_file_tells_whose_it_is()
+    public async Task Certificate_authenticates_only_if_its_authority_is_trusted_and_it_is_mapped_to_a_principal()
     {
         using var strangers = new CertificateAuthority();
         using X509Certificate2 ada = _authority.IssueClient("ada");
@@ -79,7 +85,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_authority_counts_from_when_the_file_names_it()
+    public async Task Authority_is_trusted_as_soon_as_it_is_added_to_the_file()
     {
         using var next = new CertificateAuthority();
         using X509Certificate2 ada = next.IssueClient("ada");
@@ -88,13 +94,13 @@ public sealed class ClientCertificateTests : IAsyncLifetime
 
         await File.AppendAllTextAsync(PathOf("authority.crt"), $"\n{next.Certificate.ExportCertificatePem()}");
 
-        await Eventually.TrueAsync("the certificate counts", async () =>
+        await Eventually.TrueAsync("the certificate is accepted", async () =>
             (int)(await new Caller(client).GetAsync("/v1/locks/ada.1")).Status == 200
         );
     }
 
     [Fact]
-    public async Task What_lasts_ends_with_the_certificate()
+    public async Task Long_running_request_ends_when_its_certificate_expires()
     {
         using X509Certificate2 ada = _authority.IssueClient("ada", TimeSpan.FromSeconds(15));
         using HttpClient client = ClientWith(ada);
@@ -110,7 +116,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_certificate_of_the_service_is_replaced_while_connections_go_on()
+    public async Task Server_certificate_is_replaced_without_closing_connections()
     {
         using X509Certificate2 ada = _authority.IssueClient("ada");
         using HttpClient client = ClientWith(ada);
@@ -118,19 +124,19 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         Assert.Equal("resync", (await events.NextAsync()).Event);
         string first = await _authority.FindShownAsync(_address);
 
-        // The client knows the upper authority only. The service must send what leads there.
+        // The client trusts only the root authority, so the service must send the intermediate certificate.
         using var below = new CertificateAuthority(_authority);
         using X509Certificate2 second = below.IssueServer();
         CertificateAuthority.WritePem(second, PathOf("server.crt"), PathOf("server.key"));
         await File.AppendAllTextAsync(PathOf("server.crt"), $"\n{below.Certificate.ExportCertificatePem()}");
-        await Eventually.TrueAsync("the new certificate is shown", async () =>
+        await Eventually.TrueAsync("the new certificate is served", async () =>
             await _authority.FindShownAsync(_address) == second.Thumbprint
         );
 
-        // A key that does not fit changes nothing.
+        // A certificate that does not match the key is ignored.
         using X509Certificate2 third = _authority.IssueServer();
         CertificateAuthority.WritePem(third, PathOf("server.crt"), PathOf("other.key"));
-        await Eventually.TrueAsync("the log tells of it", () =>
+        await Eventually.TrueAsync("the error is logged", () =>
             _service.Log.Contains("server.crt cannot be used", StringComparison.Ordinal)
         );
         Assert.Equal(second.Thumbprint, await _authority.FindShownAsync(_address));
@@ -141,23 +147,23 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_file_that_changes_by_a_link_above_it_is_read_again()
+    public async Task File_is_reloaded_when_a_symlink_in_its_path_changes()
     {
         using X509Certificate2 bob = _authority.IssueClient("bob");
         using HttpClient client = ClientWith(bob);
         var caller = new Caller(client);
         (await caller.GetAsync("/v1/locks/a")).ExpectProblem(401, "unauthenticated");
 
-        // Nearly as Kubernetes changes what is mounted: for a moment there is no file here.
+        // Similar to how Kubernetes updates a mounted secret, except that the file is briefly missing.
         Say("second", ("bob", "read *"));
         Directory.Delete(PathOf("present"));
         File.CreateSymbolicLink(PathOf("present"), PathOf("second"));
 
-        await Eventually.TrueAsync("the new file counts", async () => (int)(await caller.GetAsync("/v1/locks/a")).Status == 200);
+        await Eventually.TrueAsync("the new file is loaded", async () => (int)(await caller.GetAsync("/v1/locks/a")).Status == 200);
     }
 
     [Fact]
-    public async Task An_issuer_is_asked_for_his_keys()
+    public async Task Signing_keys_are_fetched_from_the_token_authority()
     {
         using var stranger = new TokenIssuer();
         var caller = new Caller(_service.Http, _issuer.HeaderFor("eve", TimeSpan.FromMinutes(10), "read *"));
@@ -170,7 +176,7 @@ public sealed class ClientCertificateTests : IAsyncLifetime
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);
 
-    /// <summary>Writes a file of principals with a certificate each, in a directory of its own.</summary>
+    /// <summary>Writes a principals file, with one certificate per principal, into its own directory.</summary>
     private void Say(string directory, params (string Name, string Permission)[] principals)
     {
         Directory.CreateDirectory(PathOf(directory));

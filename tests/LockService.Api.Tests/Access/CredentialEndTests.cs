@@ -10,7 +10,7 @@ public sealed class CredentialEndTests
     [Theory]
     [InlineData(10, 10)]
     [InlineData(1_000_000, 60)]
-    public void Nobody_follows_events_for_longer_than_an_hour_on_what_an_issuer_once_signed(int minutesLeft, int minutesUntilEnd)
+    public void Stream_authenticated_by_a_token_ends_after_at_most_one_hour(int minutesLeft, int minutesUntilEnd)
     {
         var clock = new TimerClock();
         using ServiceProvider services = new ServiceCollection().AddSingleton<TimeProvider>(clock).BuildServiceProvider();
@@ -22,7 +22,7 @@ public sealed class CredentialEndTests
         Assert.InRange(clock.Due, TimeSpan.FromMinutes(minutesUntilEnd), TimeSpan.FromMinutes(minutesUntilEnd) + Credential.Grace);
     }
 
-    /// <summary>Stands still, and knows when the last timer is going to ring.</summary>
+    /// <summary>A frozen clock that records the due time of the last timer.</summary>
     private sealed class TimerClock : TimeProvider
     {
         internal TimeSpan Due { get; private set; }

@@ -5,12 +5,11 @@ using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>Keys and tokens come and go while the service runs, and what they allowed ends with them.</summary>
-[Collection(SharedKeyedService.Name)]
-public sealed class CredentialTests(KeyedService service)
+/// <summary>Keys and tokens are added, withdrawn and expire while the service runs, and their requests end with them.</summary>
+public sealed class CredentialTests(VerboseKeyedService service) : IClassFixture<VerboseKeyedService>
 {
     [Fact]
-    public async Task A_key_is_replaced_without_a_restart_and_without_repeated_work()
+    public async Task Key_is_rotated_without_a_restart_and_without_repeating_requests()
     {
         TestKey old = (await service.AddAsync(("rotating", ["use *"])))[0];
         string path = $"/v1/counters/{Guid.NewGuid():n}/increment";
@@ -19,12 +18,12 @@ public sealed class CredentialTests(KeyedService service)
 
         TestKey latest = TestKey.New();
         service.Set("rotating", [old, latest], "use *");
-        await Eventually.TrueAsync("the new key counts", async () =>
+        await Eventually.TrueAsync("the new key is accepted", async () =>
             (int)(await latest.CallerOf(service).PostAsync(path, null, request)).Status == 200
         );
         (await old.CallerOf(service).PostAsync(path, null, request)).Expect(200);
         service.Set("rotating", [latest], "use *");
-        await Eventually.TrueAsync("the old key does not", async () =>
+        await Eventually.TrueAsync("the old key is rejected", async () =>
             (int)(await old.CallerOf(service).PostAsync(path, null, request)).Status == 401
         );
 
@@ -32,7 +31,7 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_wrong_secret_is_no_key()
+    public async Task Key_with_a_wrong_secret_is_rejected()
     {
         TestKey[] keys = await service.AddAsync(("careful", ["use *"]), ("other", ["use *"]));
         string id = keys[0].Text.Split('.')[0];
@@ -63,35 +62,39 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_key_ends_when_the_file_says()
+    public async Task Key_expires_at_the_time_given_in_the_file()
     {
         TestKey key = TestKey.New(TimeProvider.System.GetUtcNow().AddSeconds(15));
         service.Set("temporary", [key], "read *");
-        await Eventually.TrueAsync("the key counts", async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 200);
+        await Eventually.TrueAsync("the key is accepted", async () =>
+            (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 200
+        );
 
         await Eventually.TrueAsync(
-            "it does not any more",
+            "the key is rejected",
             async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 401,
             TimeSpan.FromMinutes(1)
         );
     }
 
     [Fact]
-    public async Task A_key_ends_at_its_moment_although_the_file_is_broken()
+    public async Task Key_expires_on_time_even_if_the_file_is_invalid()
     {
         DateTimeOffset end = TimeProvider.System.GetUtcNow().AddSeconds(15);
         TestKey key = TestKey.New(end);
         service.Set("forgotten", [key], "read *");
-        await Eventually.TrueAsync("the key counts", async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 200);
-        using EventReader events = await EventReader.OpenAsync(service.Process.Http, "/v1/locks/quiet/events", key.Header);
+        await Eventually.TrueAsync("the key is accepted", async () =>
+            (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 200
+        );
+        using EventReader events = await EventReader.OpenAsync(service.Instance.Http, "/v1/locks/quiet/events", key.Header);
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
         await File.WriteAllTextAsync(service.KeyFile, """{"principals":[{"name":"forgotten","permissions":["read *",null]}]}""");
-        await Eventually.TrueAsync("the log tells of it", () =>
-            service.Process.Log.Contains("keys.json cannot be used", StringComparison.Ordinal)
+        await Eventually.TrueAsync("the error is logged", () =>
+            service.Instance.Log.Contains("keys.json cannot be used", StringComparison.Ordinal)
         );
 
-        await Eventually.TrueAsync("the moment has come", () => TimeProvider.System.GetUtcNow() >= end, TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync("the expiry time has passed", () => TimeProvider.System.GetUtcNow() >= end, TimeSpan.FromMinutes(1));
         (await key.CallerOf(service).GetAsync("/v1/locks/a")).ExpectProblem(401, "unauthenticated");
         Exception? cut = await Record.ExceptionAsync(() => Eventually.CompletesAsync("the stream ends", events.TryNextAsync()));
         Assert.IsNotType<TimeoutException>(cut);
@@ -99,10 +102,10 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_socket_ends_with_the_key_that_opened_it()
+    public async Task WebSocket_is_closed_when_its_key_is_withdrawn()
     {
         TestKey key = (await service.AddAsync(("connected", ["read *"])))[0];
-        using SocketClient socket = await SocketClient.ConnectAsync(service.Process.Address, default, key.Header);
+        using SocketClient socket = await SocketClient.ConnectAsync(service.Instance.Address, default, key.Header);
         Assert.Equal(200, (int)(await socket.AskAsync("""{"get":"/v1/locks/a"}"""))["status"]!);
 
         service.Set("connected", []);
@@ -113,19 +116,19 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Streams_and_waits_end_with_the_permission()
+    public async Task Streams_and_waits_are_aborted_when_their_permission_is_withdrawn()
     {
         TestKey key = (await service.AddAsync(("listener", ["use *"])))[0];
         string name = Guid.NewGuid().ToString("n");
         (await key.CallerOf(service).PostAsync($"/v1/locks/{name}/acquire", """{"ttlMs":600000}""")).Expect(200);
-        using EventReader events = await EventReader.OpenAsync(service.Process.Http, $"/v1/locks/{name}/events", key.Header);
+        using EventReader events = await EventReader.OpenAsync(service.Instance.Http, $"/v1/locks/{name}/events", key.Header);
         Assert.Equal("resync", (await events.NextAsync()).Event);
         Task<Answer> wait = key.CallerOf(service).PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":600000}""");
         Assert.Equal("queued", (await events.NextAsync()).Event);
 
         service.Set("listener", [key], $"use locks/{name}x");
 
-        // The connection ends; what was under way is no longer answered.
+        // The connection is aborted, so the in-flight request gets no response.
         await Assert.ThrowsAnyAsync<Exception>(() => Eventually.CompletesAsync("the wait ends", wait));
         Exception? end = await Record.ExceptionAsync(() => Eventually.CompletesAsync("the stream ends", events.TryNextAsync()));
         Assert.IsNotType<TimeoutException>(end);
@@ -133,10 +136,10 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_token_of_the_issuer_counts_for_what_it_allows()
+    public async Task Valid_token_grants_the_permissions_in_its_claim()
     {
         var caller = new Caller(
-            service.Process.Http,
+            service.Instance.Http,
             service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "openid read use:locks/ada.* read counters/* read:rate-limits/*")
         );
 
@@ -147,7 +150,7 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Tokens_that_have_expired_or_are_for_others_or_by_others_do_not_count()
+    public async Task Token_that_is_expired_or_has_the_wrong_audience_or_issuer_is_rejected()
     {
         using var stranger = new TokenIssuer();
         (string, string)[] headers =
@@ -165,10 +168,10 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_token_that_expires_ends_the_stream()
+    public async Task Event_stream_ends_when_its_token_expires()
     {
         (string, string) header = service.Issuer.HeaderFor("ada", TimeSpan.FromSeconds(10), "read *");
-        using EventReader events = await EventReader.OpenAsync(service.Process.Http, "/v1/locks/quiet/events", header);
+        using EventReader events = await EventReader.OpenAsync(service.Instance.Http, "/v1/locks/quiet/events", header);
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
         Exception? end = await Record.ExceptionAsync(() =>
@@ -179,7 +182,7 @@ public sealed class CredentialTests(KeyedService service)
     }
 
     [Fact]
-    public async Task No_key_and_no_lease_id_is_in_the_log_at_any_level()
+    public async Task Keys_and_lease_ids_are_not_logged_at_any_level()
     {
         TestKey key = (await service.AddAsync(("discreet", ["use *"])))[0];
         (string Name, string Value) token = service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(-1), "admin *");
@@ -194,16 +197,16 @@ public sealed class CredentialTests(KeyedService service)
         (await caller.PostAsync($"/v1/locks/{name}/renew", JsonSerializer.Serialize(new { leaseId = lease }))).Expect(200);
         (await service.Nobody.GetAsync("/v1/locks/a", token)).Expect(401);
         string head = $"GET /v1/leases/{lease} HTTP/1.1\r\nHost: localhost\r\n{key.Header.Name}: {key.Header.Value}\r\n";
-        await RawRequest.SendAsync(service.Process.Address, $"{head}Bad header {key.Text}\r\n\r\n");
-        await RawRequest.SendAsync(service.Process.Address, $"GET /v1/leases/{lease} {key.Text}\r\n\r\n");
+        await RawRequest.SendAsync(service.Instance.Address, $"{head}Bad header {key.Text}\r\n\r\n");
+        await RawRequest.SendAsync(service.Instance.Address, $"GET /v1/leases/{lease} {key.Text}\r\n\r\n");
         (await caller.PostAsync($"/v1/locks/{name}/release", JsonSerializer.Serialize(new { leaseId = lease }))).Expect(204);
 
-        // Breaking a lock is logged, so that the log is complete when that is there.
+        // A force-release is logged, so its line shows that all earlier lines have been written.
         Caller admin = await service.AddAsync("admin", "admin *");
         (await admin.PostAsync($"/v1/locks/{name}/acquire")).Expect(200);
         (await admin.SendAsync(HttpMethod.Delete, $"/v1/locks/{name}?reason=last-of-all", null)).Expect(204);
-        await Eventually.TrueAsync("the log is complete", () => service.Process.Log.Contains("last-of-all", StringComparison.Ordinal));
-        string log = service.Process.Log;
+        await Eventually.TrueAsync("the log is complete", () => service.Instance.Log.Contains("last-of-all", StringComparison.Ordinal));
+        string log = service.Instance.Log;
         foreach (string secret in new[] { key.Text.Split('.')[1], token.Value.Split('.')[2], lease.Split('.')[0] })
         {
             Assert.DoesNotContain(secret, log, StringComparison.OrdinalIgnoreCase);

@@ -4,56 +4,49 @@ using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>A service that asks its callers who they are, with a file of principals that tests change while it runs.</summary>
-public sealed class KeyedService : IAsyncLifetime
+/// <summary>A service with authentication, whose principals file the tests change while it runs.</summary>
+public class KeyedService : IAsyncLifetime
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-access-");
     private readonly Dictionary<string, object> _principals = [];
 
-    internal ServiceProcess Process { get; private set; } = null!;
+    internal TestService Instance { get; private set; } = null!;
 
-    /// <summary>A caller who shows no key but what a test gives him.</summary>
-    internal Caller Nobody => new(Process.Http);
+    /// <summary>A client without default credentials.</summary>
+    internal Caller Nobody => new(Instance.Http);
 
-    /// <summary>The file of principals.</summary>
+    /// <summary>The path of the principals file.</summary>
     internal string KeyFile => Path.Combine(_directory.FullName, "keys.json");
 
-    /// <summary>The tokens' issuer, whose keys the service knows.</summary>
+    /// <summary>A token issuer whose keys the service trusts.</summary>
     internal TokenIssuer Issuer { get; } = new();
 
     public async Task InitializeAsync()
     {
         TestKey first = Add("first", "admin *");
         await File.WriteAllTextAsync(PathOf("issuer.json"), Issuer.KeySet);
-        Process = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            "",
+        Instance = await StartAsync(
             $"--LockService:DataDirectory={PathOf("data")}",
             "--LockService:StoreDeadlineMs=20000",
             $"--LockService:KeyFile={KeyFile}",
             $"--LockService:TokenKeyFile={PathOf("issuer.json")}",
             $"--LockService:TokenIssuer={TokenIssuer.Name}",
-            $"--LockService:TokenAudience={TokenIssuer.Audience}",
-            "--Logging:LogLevel:Default=Trace",
-            "--Logging:LogLevel:Microsoft=Trace",
-            "--Logging:LogLevel:Microsoft.AspNetCore=Trace",
-            "--Logging:Console:LogLevel:Default=Trace",
-            "--Logging:Console:LogLevel:Microsoft.AspNetCore.Routing=Trace"
+            $"--LockService:TokenAudience={TokenIssuer.Audience}"
         );
-        await Process.ReadyAsync();
-        await Eventually.TrueAsync("a change is made", async () =>
+        await Instance.ReadyAsync();
+        await Eventually.TrueAsync("a write succeeds", async () =>
             (await first.CallerOf(this).PostAsync("/v1/counters/first/increment")).Status == System.Net.HttpStatusCode.OK
         );
     }
 
     public async Task DisposeAsync()
     {
-        await Process.DisposeAsync();
+        await Instance.DisposeAsync();
         Issuer.Dispose();
         _directory.Delete(recursive: true);
     }
 
-    /// <summary>Adds principals with a key each, and waits until the service knows them.</summary>
+    /// <summary>Adds principals with one key each, and waits until the service has loaded them.</summary>
     internal async Task<TestKey[]> AddAsync(params (string Name, string[] Permissions)[] principals)
     {
         TestKey[] keys = [.. principals.Select(one => Add(one.Name, one.Permissions))];
@@ -66,7 +59,7 @@ public sealed class KeyedService : IAsyncLifetime
     internal async Task<Caller> AddAsync(string name, params string[] permissions) =>
         (await AddAsync((name, permissions)))[0].CallerOf(this);
 
-    /// <summary>Writes what the file says of a principal; nothing for one without keys.</summary>
+    /// <summary>Sets a principal's entry in the file. A principal without keys is omitted.</summary>
     internal void Set(string name, IEnumerable<TestKey> keys, params string[] permissions)
     {
         _principals[name] = new
@@ -79,6 +72,9 @@ public sealed class KeyedService : IAsyncLifetime
     }
 
     internal string PathOf(string name) => Path.Combine(_directory.FullName, name);
+
+    private protected virtual async Task<TestService> StartAsync(params string[] arguments) =>
+        await InProcessService.StartOnAsync("", arguments);
 
     private TestKey Add(string name, params string[] permissions)
     {
@@ -94,10 +90,28 @@ public sealed class KeyedService : IAsyncLifetime
     }
 }
 
-/// <summary>A key, as its owner has it, and as the file of principals tells of it.</summary>
+/// <summary>A <see cref="KeyedService"/> in a process of its own that logs at the most verbose level, so that its output can be searched for secrets.</summary>
+public sealed class VerboseKeyedService : KeyedService
+{
+    private protected override async Task<TestService> StartAsync(params string[] arguments) =>
+        await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "",
+            [
+                .. arguments,
+                "--Logging:LogLevel:Default=Trace",
+                "--Logging:LogLevel:Microsoft=Trace",
+                "--Logging:LogLevel:Microsoft.AspNetCore=Trace",
+                "--Logging:Console:LogLevel:Default=Trace",
+                "--Logging:Console:LogLevel:Microsoft.AspNetCore.Routing=Trace",
+            ]
+        );
+}
+
+/// <summary>An API key and its entry in the principals file.</summary>
 internal sealed record TestKey(string Text, object Entry)
 {
-    /// <summary>Made like the page about security shows it, without the service's own command.</summary>
+    /// <summary>Generates a key as the security guide describes, without using the service's own command.</summary>
     internal static TestKey New(DateTimeOffset? expires = null)
     {
         string id = Guid.NewGuid().ToString("n");
@@ -118,7 +132,7 @@ internal sealed record TestKey(string Text, object Entry)
 
     internal (string Name, string Value) Header => ("Authorization", $"Bearer {Text}");
 
-    internal Caller CallerOf(KeyedService service) => new(service.Process.Http, Header);
+    internal Caller CallerOf(KeyedService service) => new(service.Instance.Http, Header);
 }
 
 [CollectionDefinition(Name)]

@@ -5,12 +5,11 @@ using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>A permission counts for every name that a request carries, and for all that is shown.</summary>
-[Collection(SharedKeyedService.Name)]
-public sealed class NamePermissionTests(KeyedService service)
+/// <summary>Permissions apply to every name in a request and to every name in a response.</summary>
+public sealed class NamePermissionTests(KeyedService service) : IClassFixture<KeyedService>
 {
     [Fact]
-    public async Task Several_locks_need_a_permission_for_each()
+    public async Task Multilock_needs_a_permission_on_each_lock()
     {
         Caller caller = await service.AddAsync("billing", "use locks/billing.*");
 
@@ -30,7 +29,7 @@ public sealed class NamePermissionTests(KeyedService service)
     [InlineData("POST", "/v1/leases/release")]
     [InlineData("GET", "/v1/leases/{leaseId}")]
     [InlineData("GET", "/v1/leases/{leaseId}/events")]
-    public async Task A_lease_on_something_else_needs_a_permission_for_that(string method, string path)
+    public async Task Lease_id_needs_a_permission_on_the_resource_of_the_lease(string method, string path)
     {
         Caller owner = await service.AddAsync("owner", "use locks/payroll*");
         string name = $"payroll-{Guid.NewGuid():n}";
@@ -52,7 +51,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_permission_for_a_folder_is_one_for_all_below_it_however_the_slash_is_written()
+    public async Task Prefix_permission_covers_nested_names_however_the_slash_is_encoded()
     {
         string top = Guid.NewGuid().ToString("n");
         Caller caller = await service.AddAsync("team", $"use counters/{top}/équipe/*");
@@ -71,7 +70,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task What_is_hot_is_told_to_those_who_may_read_it()
+    public async Task Hot_resources_are_filtered_by_read_permission()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
@@ -87,7 +86,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_list_shows_what_may_be_read_and_names_nothing_else()
+    public async Task List_reveals_only_readable_names()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
@@ -119,7 +118,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_barrier_is_listed_for_those_who_may_read_it()
+    public async Task Barrier_list_is_filtered_by_read_permission()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
@@ -150,14 +149,14 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Who_follows_a_prefix_is_told_of_what_he_may_read()
+    public async Task Prefix_watch_reports_only_readable_keys()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
         TestKey reader = (await service.AddAsync(("reader", [$"read config/{group}.open*"])))[0];
         string[] paths = [$"/v1/config/{group}.closed", $"/v1/config/{group}.open"];
         await PutAllAsync(201);
-        using EventReader events = await EventReader.OpenAsync(service.Process.Http, $"/v1/config?prefix={group}", reader.Header);
+        using EventReader events = await EventReader.OpenAsync(service.Instance.Http, $"/v1/config?prefix={group}", reader.Header);
 
         ReceivedEvent present = await events.NextAsync();
         await PutAllAsync(200);
@@ -184,7 +183,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Who_waits_for_whom_is_shown_of_locks_that_may_be_read()
+    public async Task Wait_graph_includes_only_readable_locks()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
@@ -222,7 +221,7 @@ public sealed class NamePermissionTests(KeyedService service)
     [InlineData("multilocks", true)]
     [InlineData("locks", false)]
     [InlineData("multilocks", false)]
-    public async Task A_refusal_tells_a_deadlock_to_those_who_may_read_all_its_locks(string path, bool mayReadAll)
+    public async Task Deadlock_is_reported_only_to_clients_that_may_read_all_its_locks(string path, bool mayReadAll)
     {
         string group = Guid.NewGuid().ToString("n");
         Caller admin = await service.AddAsync("owner", "admin *");
@@ -240,14 +239,16 @@ public sealed class NamePermissionTests(KeyedService service)
             (int)(await admin.GetAsync($"/v1/locks/{secret}")).Expect(200).Json["queueLength"]! == 1
         );
 
-        // A look at who waits is used again for a moment: one from before bob came tells nobody.
+        // The wait graph is cached briefly, and a snapshot from before bob started waiting has no deadlock.
         Answer refused = null!;
         Caller asked = mayReadAll ? caller : admin;
-        await Eventually.TrueAsync("the deadlock is told", async () => (refused = await AcquireAsync(asked)).Json.ContainsKey("deadlock"));
+        await Eventually.TrueAsync("the deadlock is reported", async () =>
+            (refused = await AcquireAsync(asked)).Json.ContainsKey("deadlock")
+        );
         Answer answer = mayReadAll ? refused : await AcquireAsync(caller);
 
         Assert.Equal(mayReadAll, answer.Json["deadlock"] is not null);
-        Assert.Equal(mayReadAll, answer.Body.Contains("You wait for each other", StringComparison.Ordinal));
+        Assert.Equal(mayReadAll, answer.Body.Contains("Deadlock detected", StringComparison.Ordinal));
         foreach (string name in new[] { own, secret })
         {
             (await admin.SendAsync(HttpMethod.Delete, $"/v1/locks/{name}", null)).Expect(204);
@@ -264,7 +265,7 @@ public sealed class NamePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_key_for_repetitions_belongs_to_a_principal()
+    public async Task Idempotency_keys_are_private_to_each_principal()
     {
         string path = $"/v1/locks/{Guid.NewGuid():n}/acquire";
         (string, string) key = ("Idempotency-Key", "deploy-42");

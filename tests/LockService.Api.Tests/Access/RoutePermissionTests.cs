@@ -1,14 +1,14 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using LockService.Api.Tests.Guards;
 using Xunit;
 
 namespace LockService.Api.Tests.Access;
 
-/// <summary>Each route of the contract asks who calls, and what he may do. New routes are tested as soon as they are in the document.</summary>
-[Collection(SharedKeyedService.Name)]
-public sealed class RoutePermissionTests(KeyedService service)
+/// <summary>
+/// Every route requires authentication and the right permission. The routes come from the OpenAPI document, so new ones are covered too.
+/// </summary>
+public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<KeyedService>
 {
     private static readonly string[] s_verbs = ["read", "use", "admin"];
 
@@ -25,10 +25,9 @@ public sealed class RoutePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Every_route_is_refused_with_the_wrong_verb_kind_or_name_and_not_with_the_right_ones()
+    public async Task Every_route_needs_the_right_verb_kind_and_name()
     {
-        // Records of requests have names that only their senders know.
-        Call[] calls = [.. (await CallsAsync()).Where(call => call.Route != "/v1/idempotency/forget")];
+        Call[] calls = [.. await CallsAsync()];
         Caller powerless = await service.AddAsync("powerless");
         var principals = new List<(string, string[])>();
         foreach ((int i, Call call) in calls.Index())
@@ -53,11 +52,16 @@ public sealed class RoutePermissionTests(KeyedService service)
             Answer allowed = await call.SendAsync(callers[0]);
             var granted = new List<string> { principals[4 * i].Item2[0] };
             while (
-                call.Route is "/v1/transactions" or "/terraform/{name}" or "/v1/schedules/{name}"
+                call.Route
+                    is "/v1/transactions"
+                        or "/terraform/{name}"
+                        or "/v1/schedules/{name}"
+                        or "/v1/schedules/{name}/pause"
+                        or "/v1/schedules/{name}/resume"
                 && allowed.Status == HttpStatusCode.Forbidden
             )
             {
-                // It names several things, and needs a permission for each.
+                // The request names several resources and needs a permission on each.
                 granted.Add(allowed.Text("missing"));
                 Assert.Distinct(granted);
                 allowed = await call.SendAsync(await service.AddAsync($"more{granted.Count}", [.. granted]));
@@ -98,7 +102,7 @@ public sealed class RoutePermissionTests(KeyedService service)
     [InlineData("GET", "/v1/status", "read service/*")]
     [InlineData("GET", "/metrics", "read service/*")]
     [InlineData("GET", "/v1/hot", "read locks/*")]
-    public async Task A_refusal_tells_what_is_missing(string method, string path, string missing)
+    public async Task Forbidden_response_names_the_missing_permission(string method, string path, string missing)
     {
         Caller powerless = await service.AddAsync("nothing");
 
@@ -111,7 +115,7 @@ public sealed class RoutePermissionTests(KeyedService service)
     [InlineData("/v1/status")]
     [InlineData("/metrics")]
     [InlineData("/v1/audit")]
-    public async Task Whoever_may_do_something_with_some_names_only_is_told_nothing_about_the_whole_service(string path)
+    public async Task Permission_on_some_names_does_not_allow_service_wide_endpoints(string path)
     {
         Caller team = await service.AddAsync("team", "admin */billing.*", "admin service/billing", "admin locks/*");
         Caller monitor = await service.AddAsync("monitor", "admin service/*");
@@ -123,7 +127,7 @@ public sealed class RoutePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task What_is_open_to_everybody_stays_so_with_a_wrong_key()
+    public async Task Public_endpoint_stays_accessible_with_an_invalid_key()
     {
         foreach (string path in new[] { "/livez", "/readyz", "/healthz", "/openapi.yaml", "/openapi.json", "/swagger/index.html" })
         {
@@ -133,16 +137,16 @@ public sealed class RoutePermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Metrics_are_open_to_everybody_if_a_setting_says_so()
+    public async Task Metrics_can_be_made_public_by_a_setting()
     {
-        await using ServiceAlone open = await ServiceAlone.StartAsync($"KeyFile={service.KeyFile}", "Public=probes,metrics");
+        await using InProcessService open = await InProcessService.StartAsync($"KeyFile={service.KeyFile}", "Public=probes,metrics");
 
         (await open.Caller.GetAsync("/metrics")).Expect(200);
         (await open.Caller.GetAsync("/v1/status")).ExpectProblem(401, "unauthenticated");
     }
 
     [Fact]
-    public async Task Whoever_may_do_nothing_still_learns_that_a_route_does_not_exist()
+    public async Task Unknown_route_returns_404_even_without_permissions()
     {
         Caller powerless = await service.AddAsync("curious");
 
@@ -151,7 +155,7 @@ public sealed class RoutePermissionTests(KeyedService service)
         (await service.Nobody.GetAsync("/v1/nowhere")).ExpectProblem(401, "unauthenticated");
     }
 
-    /// <summary>The documented example of every route that is not open to everybody, with a lease that exists.</summary>
+    /// <summary>Returns the OpenAPI example of every non-public route, with the id of an existing lease.</summary>
     private async Task<Call[]> CallsAsync()
     {
         JsonObject document = (await service.Nobody.GetAsync("/openapi.json")).Expect(200).Json;
@@ -176,10 +180,10 @@ public sealed class RoutePermissionTests(KeyedService service)
     /// <summary>One request for a route.</summary>
     private sealed record Call(HttpMethod Method, string Route, string Path, string? Body)
     {
-        /// <summary>Whether the names that may be read decide what is in the answer.</summary>
+        /// <summary>Whether the response is filtered by the client's read permissions.</summary>
         internal bool IsList => Method == HttpMethod.Get && Route.Count('/') == 2 && !HasName && Route is not ("/v1/status" or "/v1/audit");
 
-        /// <summary>Whether it is about something that has a name of its own, be it in the body.</summary>
+        /// <summary>Whether the request names a resource, in its path or its body.</summary>
         internal bool HasName =>
             Route.Contains('{', StringComparison.Ordinal)
             || Route is "/v1/leases/renew" or "/v1/leases/release" or "/v1/multilocks/acquire";

@@ -14,7 +14,7 @@ internal sealed class TokenIssuer : IDisposable
 
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-    /// <summary>The public key, as issuers publish it.</summary>
+    /// <summary>The public key as a JSON Web Key Set.</summary>
     internal string KeySet
     {
         get

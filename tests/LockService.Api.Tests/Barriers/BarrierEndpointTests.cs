@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Barriers;
 
-/// <summary>Barriers as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of barriers. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class BarrierEndpointTests(ServiceFixture fixture)
 {
@@ -13,7 +13,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     private string Barrier => $"/v1/barriers/{_name}";
 
     [Fact]
-    public async Task All_are_answered_at_once_in_the_contracts_shape()
+    public async Task All_participants_receive_the_same_documented_response()
     {
         Task<Answer> first = ArriveAsync("""{"participant":"w-1","parties":2,"data":{"at":[1,null]}}""");
         await ThereAsync(1);
@@ -25,11 +25,11 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
             """[{"participant":"w-1","data":{"at":[1,null]}},{"participant":"w-2","data":null}]""",
             last.Json["participants"]!.ToJsonString()
         );
-        Assert.Equal(last.Body, (await Eventually.CompletesAsync("the first one is answered", first)).Expect(200).Body);
+        Assert.Equal(last.Body, (await Eventually.CompletesAsync("the first participant gets its response", first)).Expect(200).Body);
     }
 
     [Fact]
-    public async Task Who_is_there_is_told_and_listed_and_sent_away()
+    public async Task Waiting_participants_are_shown_and_listed_and_fail_when_the_barrier_is_broken()
     {
         JsonObject idle = (await fixture.Caller.GetAsync(Barrier)).Expect(200).Json;
         Task<Answer> waiting = ArriveAsync("""{"participant":"w-1","parties":3,"data":1}""");
@@ -45,19 +45,19 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
             state.Expect(200).Body
         );
         Assert.Equal($$"""{"items":[{"name":"{{_name}}","parties":3,"arrived":["w-1"]}],"next":null}""", list.Expect(200).Body);
-        (await Eventually.CompletesAsync("it is sent away", waiting)).ExpectProblem(409, "barrier-incomplete");
+        (await Eventually.CompletesAsync("the waiting participant fails", waiting)).ExpectProblem(409, "barrier-incomplete");
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Barrier, null)).Expect(204);
     }
 
     [Fact]
-    public async Task Who_is_there_is_let_through_although_others_are_missing()
+    public async Task Open_releases_the_waiting_participants_although_others_are_missing()
     {
         Task<Answer> waiting = ArriveAsync("""{"participant":"w-1","parties":3}""");
         await ThereAsync(1);
 
         (await fixture.Caller.PostAsync($"{Barrier}/open?reason=the%20third%20one%20is%20off", null)).Expect(204);
 
-        Answer through = (await Eventually.CompletesAsync("it is let through", waiting)).Expect(200);
+        Answer through = (await Eventually.CompletesAsync("the waiting participant is released", waiting)).Expect(200);
         Assert.Equal(
             (1, """[{"participant":"w-1","data":null}]"""),
             (through.Number("parties"), through.Json["participants"]!.ToJsonString())
@@ -67,7 +67,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_refusal_tells_who_was_there_and_how_many_are_wanted()
+    public async Task Error_reports_the_arrived_participants_and_the_number_of_parties()
     {
         Answer incomplete = await ArriveAsync("""{"participant":"w-1","parties":3,"waitMs":100}""");
         Task<Answer> waiting = ArriveAsync("""{"participant":"w-1","parties":3}""");
@@ -84,7 +84,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repetition_under_the_key_gets_the_first_answer()
+    public async Task Retry_with_the_same_key_replays_the_response()
     {
         const string Body = """{"participant":"w-1","parties":1}""";
 
@@ -99,7 +99,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Events_tell_who_comes_and_that_all_went_on()
+    public async Task Events_report_arrivals_and_the_opening()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{Barrier}/events");
         Assert.Equal(["name", "generation", "parties", "participants"], (await events.NextAsync()).Data.Select(member => member.Key));
@@ -116,7 +116,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     [Theory]
     [InlineData(null, "participant", "parties")]
     [InlineData("""{"participant":"a"}""", "parties")]
-    [InlineData("""{"participant":"a b","parties":2}""", "participant")]
+    [InlineData("""{"participant":"a*b","parties":2}""", "participant")]
     [InlineData("""{"participant":"a","parties":0}""", "parties")]
     [InlineData("""{"participant":"a","parties":1001}""", "parties")]
     [InlineData("""{"participant":"a","parties":1.5}""", "parties")]
@@ -124,7 +124,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     [InlineData("""{"participant":"a","parties":2,"waitMs":600001}""", "waitMs")]
     [InlineData("""{"participant":"a","parties":2,"waitMs":-1}""", "waitMs")]
     [InlineData("""{"participant":"a","parties":2,"party":1}""", "party")]
-    public async Task Bad_input_is_refused_and_changes_nothing(string? body, params string[] members)
+    public async Task Invalid_request_is_rejected_and_changes_nothing(string? body, params string[] members)
     {
         (await ArriveAsync(body)).ExpectProblem(400, "invalid-request").ExpectErrors(members);
 
@@ -136,7 +136,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     [InlineData(2, 4097, 400)]
     [InlineData(1000, 131, 0)]
     [InlineData(1000, 132, 400)]
-    public async Task The_more_participants_there_are_the_less_each_may_bring(int parties, int bytes, int status)
+    public async Task Data_limit_per_participant_shrinks_with_the_number_of_parties(int parties, int bytes, int status)
     {
         Answer answer = await ArriveAsync(
             $$"""{"participant":"a","parties":{{parties}},"waitMs":0,"data":"{{new string('x', bytes - 2)}}"}"""
@@ -148,7 +148,7 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     private Task<Answer> ArriveAsync(string? body) => fixture.Caller.PostAsync($"{Barrier}/arrive", body);
 
     private Task ThereAsync(int count) =>
-        Eventually.TrueAsync($"{count} are there", async () =>
+        Eventually.TrueAsync($"{count} participants have arrived", async () =>
             (await fixture.Caller.GetAsync(Barrier)).Json["participants"]!.AsArray().Count == count
         );
 }

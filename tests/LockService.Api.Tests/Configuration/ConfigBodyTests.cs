@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Configuration;
 
-/// <summary>What bodies are taken for, and how they stand in answers.</summary>
+/// <summary>How the types of configuration values are detected, and how values are embedded in responses.</summary>
 [Collection(SharedService.Name)]
 public sealed class ConfigBodyTests(ServiceFixture fixture)
 {
@@ -14,7 +14,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     [Theory]
     [InlineData(null, "application/octet-stream")]
     [InlineData("application/json", "application/json")]
-    public async Task What_is_no_UTF_8_is_no_JSON_and_breaks_no_answer(string? declared, string type)
+    public async Task Invalid_UTF_8_is_not_treated_as_JSON_and_does_not_corrupt_responses(string? declared, string type)
     {
         byte[] body = [(byte)'"', 0xff, (byte)'"'];
         (await PutAsync(_name, body, declared)).EnsureSuccessStatusCode();
@@ -30,7 +30,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task JSON_that_is_nested_too_deeply_for_a_list_is_text_there()
+    public async Task Deeply_nested_JSON_is_listed_as_text()
     {
         string deep = new string('[', 200) + new string(']', 200);
         using HttpResponseMessage put = await PutAsync(_name, System.Text.Encoding.ASCII.GetBytes(deep));
@@ -41,7 +41,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_page_ends_at_4_MiB_of_the_answer()
+    public async Task Page_ends_at_4_MiB_of_serialized_JSON()
     {
         // Each byte is \u0001 in JSON.
         byte[] body = Enumerable.Repeat((byte)1, 300 * 1024).ToArray();
@@ -65,7 +65,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_page_that_somebody_has_put_is_no_page_of_the_service()
+    public async Task Stored_HTML_is_served_in_a_sandbox()
     {
         (await PutAsync(_name, "<script>alert(1)</script>"u8.ToArray(), "text/html")).EnsureSuccessStatusCode();
 
@@ -77,7 +77,7 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
     [Theory]
     [InlineData("gzip", HttpStatusCode.UnsupportedMediaType)]
     [InlineData("identity", HttpStatusCode.Created)]
-    public async Task A_body_in_an_encoding_that_readers_would_not_be_told_is_refused(string encoding, HttpStatusCode status)
+    public async Task Body_with_a_content_encoding_is_rejected(string encoding, HttpStatusCode status)
     {
         using HttpResponseMessage answer = await PutAsync(_name, "1"u8.ToArray(), encoding: encoding);
 

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Configuration;
 
-/// <summary>Entity tags of keys and of their versions, and what depends on them.</summary>
+/// <summary>Entity tags of configuration keys and their versions, and conditional requests.</summary>
 [Collection(SharedService.Name)]
 public sealed class ConfigConditionTests(ServiceFixture fixture)
 {
     private readonly string _path = $"/v1/config/tags-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task An_earlier_version_has_a_tag_of_its_own_with_which_nothing_is_changed()
+    public async Task Tag_of_an_earlier_version_does_not_match_in_a_conditional_write()
     {
         await PutAsync("old");
         string present = await PutAsync("new");
@@ -32,7 +32,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_version_of_a_key_that_was_made_again_has_another_tag()
+    public async Task Version_of_a_recreated_key_has_a_different_tag()
     {
         await PutAsync("1");
         string before = (await fixture.Caller.GetAsync($"{_path}?version=1")).Expect(200).Headers["ETag"];
@@ -43,7 +43,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_tag_that_a_proxy_has_made_weak_is_known_but_changes_nothing()
+    public async Task Weak_tag_matches_for_reads_but_not_for_writes()
     {
         string weak = $"W/{await PutAsync("1")}";
 
@@ -53,14 +53,14 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_has_whatever_there_is_waits_for_something_else()
+    public async Task If_None_Match_star_waits_for_the_next_change()
     {
         await PutAsync("0");
         (await fixture.Caller.GetAsync(_path, ("If-None-Match", "*"))).Expect(304);
 
         Task<Answer> poll = fixture.Caller.GetAsync($"{_path}?waitMs=600000", ("If-None-Match", "*"));
         int changes = 0;
-        await Eventually.TrueAsync("a change is told", async () =>
+        await Eventually.TrueAsync("the change is returned", async () =>
         {
             await PutAsync($"{++changes}");
             return poll.IsCompleted;
@@ -70,7 +70,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_rollback_depends_on_the_state_of_the_key()
+    public async Task Rollback_honors_If_Match()
     {
         string first = await PutAsync("1");
         string second = await PutAsync("2");
@@ -87,7 +87,7 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Lists_and_events_have_the_tag_for_the_next_change()
+    public async Task Lists_and_events_include_the_tag_for_a_conditional_write()
     {
         string prefix = _path[(_path.LastIndexOf('/') + 1)..];
         string first = await PutAsync("1");

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Configuration;
 
-/// <summary>Configuration as the contract shows it; how it works is tested with the recipe.</summary>
+/// <summary>The HTTP contract of configuration keys. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class ConfigEndpointTests(ServiceFixture fixture)
 {
@@ -12,7 +12,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     private string Path => $"/v1/config/{_name}";
 
     [Fact]
-    public async Task A_body_comes_back_as_it_was_put()
+    public async Task Value_is_returned_exactly_as_stored()
     {
         Answer created = (await PutAsync("""{ "a":1 }""", "?comment=first")).Expect(201);
         Answer changed = (await PutAsync("<a/>", "", ("Content-Type", "text/xml; charset=utf-8"))).Expect(200);
@@ -37,7 +37,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     [InlineData("""{"a":1}""", "application/json")]
     [InlineData("""{"a":1""", "application/octet-stream")]
     [InlineData("", "application/octet-stream")]
-    public async Task Without_a_content_type_a_body_is_JSON_if_it_can_be_read_as_such(string body, string type)
+    public async Task Value_without_a_content_type_is_JSON_if_it_parses_as_JSON(string body, string type)
     {
         (await PutAsync(body)).Expect(201);
 
@@ -46,7 +46,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_key_is_changed_on_conditions_only()
+    public async Task Write_is_applied_only_if_its_precondition_holds()
     {
         string first = (await PutAsync("1", "", ("If-None-Match", "*"))).Expect(201).Headers["ETag"];
 
@@ -61,7 +61,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_long_poll_answers_the_next_change_or_304()
+    public async Task Long_poll_returns_the_next_change_or_304()
     {
         string tag = (await PutAsync("1")).Expect(201).Headers["ETag"];
         Answer same = (await fixture.Caller.GetAsync($"{Path}?waitMs=10", ("If-None-Match", tag))).Expect(304);
@@ -78,7 +78,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_history_tells_who_when_and_why_and_a_version_can_be_made_the_newest_again()
+    public async Task History_has_author_time_and_comment_and_a_version_can_be_rolled_back()
     {
         (await PutAsync("1", "?comment=start")).Expect(201);
         (await PutAsync("2")).Expect(200);
@@ -94,7 +94,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_list_has_values_in_the_form_that_suits_them()
+    public async Task List_returns_values_as_JSON_text_or_Base64()
     {
         (await PutAsync("""{"a":[1]}""")).Expect(201);
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"{Path}.b", "x y", ("Content-Type", "text/plain"))).Expect(201);
@@ -113,7 +113,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_prefix_is_followed()
+    public async Task Prefix_watch_streams_changes()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"/v1/config?prefix={_name}");
         ReceivedEvent first = await events.NextAsync();
@@ -129,20 +129,20 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_asks_for_the_head_of_a_stream_gets_it_and_no_more()
+    public async Task HEAD_on_an_event_stream_returns_only_the_headers()
     {
-        // The next request of a connection is served when the first one is over.
+        // The second request on this connection is served only after the first has ended.
         using var http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { BaseAddress = fixture.Service.Address };
         var caller = new Caller(http);
 
         Answer head = (await caller.SendAsync(HttpMethod.Head, "/v1/config", null, ("Accept", "text/event-stream"))).Expect(200);
 
         Assert.Equal("text/event-stream", head.Headers["Content-Type"]);
-        (await Eventually.CompletesAsync("the stream is over", caller.GetAsync("/v1/config"))).Expect(200);
+        (await Eventually.CompletesAsync("the first request has ended", caller.GetAsync("/v1/config"))).Expect(200);
     }
 
     [Fact]
-    public async Task A_key_goes_with_the_lease_that_it_names()
+    public async Task Bound_key_is_deleted_when_its_lease_ends()
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
         (await PutAsync("1", $"?leaseId={lease}")).Expect(201);
@@ -155,7 +155,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_body_has_up_to_32_MiB()
+    public async Task Value_is_limited_to_32_MiB()
     {
         string largest = string.Concat(Enumerable.Range(0, 4 * 1024 * 1024).Select(i => $"{i:D8}"));
         (await PutAsync(largest + "x")).ExpectProblem(413, "too-large");
@@ -163,7 +163,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(32 * 1024 * 1024, (await PutAsync(largest)).Expect(201).Number("size"));
         Answer read = (await fixture.Caller.GetAsync(Path)).Expect(200);
-        Assert.True(largest == read.Body, "it comes back as it was put");
+        Assert.True(largest == read.Body, "the value differs from what was stored");
         (await fixture.Caller.GetAsync(Path, ("If-None-Match", read.Headers["ETag"]))).Expect(304);
         Answer head = (await fixture.Caller.SendAsync(HttpMethod.Head, Path, null)).Expect(200);
         Assert.Equal($"{32 * 1024 * 1024}", head.Headers["Content-Length"]);
@@ -175,7 +175,7 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_large_body_does_not_go_through_a_socket()
+    public async Task Large_value_is_rejected_over_a_WebSocket()
     {
         (await PutAsync(new string('x', (512 * 1024) + 1))).Expect(201);
         using SocketClient client = await SocketClient.ConnectAsync(fixture.Service.Address);
@@ -187,20 +187,20 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     [InlineData("?version=0")]
     [InlineData("?waitMs=-1")]
     [InlineData("?vesion=1")]
-    public async Task A_bad_query_is_refused(string query) =>
+    public async Task Invalid_query_is_rejected(string query) =>
         (await fixture.Caller.GetAsync(Path + query)).ExpectProblem(400, "invalid-request");
 
     [Theory]
     [InlineData("values=true")]
     [InlineData("limit=1")]
     [InlineData("after=a")]
-    public async Task Who_follows_is_not_given_less_than_he_asks_for(string query) =>
+    public async Task Watch_rejects_parameters_that_it_cannot_honor(string query) =>
         (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&{query}", ("Accept", "text/event-stream"))).ExpectProblem(
             400,
             "invalid-request"
         );
 
-    /// <summary>Without a content type, as curl -T does, unless a header names one.</summary>
+    /// <summary>Sends a PUT without a content type, as curl -T does, unless one is given in the headers.</summary>
     private Task<Answer> PutAsync(string body, string query = "", params (string Name, string Value)[] headers) =>
         fixture.Caller.SendAsync(
             HttpMethod.Put,

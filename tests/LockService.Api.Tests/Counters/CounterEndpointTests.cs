@@ -2,7 +2,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Counters;
 
-/// <summary>Counters as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of counters. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public class CounterEndpointTests(ServiceFixture fixture)
 {
@@ -19,7 +19,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_block_is_reserved_after_the_initial_value()
+    public async Task Increment_reserves_a_block_starting_after_the_initial_value()
     {
         Answer answer = await IncrementAsync("""{"by":10,"initial":100}""");
 
@@ -28,7 +28,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_counter_shows_its_value_and_a_tag_that_changes_with_it()
+    public async Task Get_returns_the_value_and_an_ETag_that_changes_with_it()
     {
         await IncrementAsync("""{"by":7}""");
 
@@ -44,7 +44,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_counter_that_does_not_exist_is_not_found()
+    public async Task Missing_counter_returns_404()
     {
         Answer answer = await fixture.Caller.GetAsync(_counter);
 
@@ -53,7 +53,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_value_is_waited_for_and_told_if_it_does_not_come()
+    public async Task Get_waits_for_a_range_and_reports_the_value_on_timeout()
     {
         Task<Answer> waiting = fixture.Caller.GetAsync($"{_counter}?atLeast=2&waitMs=600000");
         await IncrementAsync();
@@ -68,7 +68,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_has_the_state_already_is_told_so_and_may_wait_for_the_next_one()
+    public async Task If_None_Match_returns_304_or_waits_for_the_next_change()
     {
         string tag = (await PutAsync("""{"value":5}""")).Expect(200).Headers["ETag"];
 
@@ -100,7 +100,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("""{"by":3,"max":6}""")]
     [InlineData("""{"by":-5,"min":0}""")]
     [InlineData("""{"by":9223372036854775807}""")]
-    public async Task An_increment_out_of_range_changes_nothing_and_tells_the_value(string json)
+    public async Task Out_of_range_increment_changes_nothing_and_reports_the_value(string json)
     {
         await IncrementAsync("""{"by":4}""");
 
@@ -111,7 +111,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_counter_reaches_both_ends_of_64_bits_and_no_further()
+    public async Task Counter_reaches_both_64_bit_limits_without_overflowing()
     {
         Assert.Equal(long.MaxValue, (await IncrementAsync("""{"by":0,"initial":9223372036854775807}""")).Expect(200).Number("value"));
 
@@ -141,7 +141,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_counter_that_does_not_exist_matches_nothing()
+    public async Task If_Match_fails_for_a_missing_counter()
     {
         (await PutAsync("""{"value":5}""", ("If-Match", "*"))).ExpectProblem(412, "precondition-failed");
         (await PutAsync("""{"value":5}""", ("If-Match", "\"1\""))).ExpectProblem(412, "precondition-failed");
@@ -153,7 +153,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("\"any\"")]
     [InlineData("\"\"")]
     [InlineData("\"-1\"")]
-    public async Task A_tag_that_is_not_the_strong_one_does_not_match(string tag)
+    public async Task Only_the_exact_strong_ETag_matches(string tag)
     {
         Answer created = await PutAsync("""{"value":5}""");
 
@@ -171,7 +171,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("If-Match", "*, \"5\"")]
     [InlineData("If-None-Match", "\"5\"")]
     [InlineData("If-None-Match", "**")]
-    public async Task A_malformed_condition_is_refused(string header, string value)
+    public async Task Malformed_precondition_is_rejected(string header, string value)
     {
         await PutAsync("""{"value":5}""");
 
@@ -181,7 +181,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Conditions_that_cannot_both_hold_are_refused() =>
+    public async Task Contradictory_preconditions_are_rejected() =>
         (await PutAsync("""{"value":6}""", ("If-Match", "\"1\""), ("If-None-Match", "*")))
             .ExpectProblem(400, "invalid-request")
             .ExpectErrors("If-None-Match");
@@ -192,11 +192,11 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("""{"value":null}""")]
     [InlineData("""{"value":1.5}""")]
     [InlineData("""{"value":9223372036854775808}""")]
-    public async Task A_setting_needs_a_value_of_64_bits(string? json) =>
+    public async Task Set_requires_a_64_bit_value(string? json) =>
         (await PutAsync(json)).ExpectProblem(400, "invalid-request").ExpectErrors("value");
 
     [Fact]
-    public async Task A_removed_counter_does_not_exist_and_comes_back_with_a_higher_version()
+    public async Task Deleted_counter_is_recreated_with_a_higher_version()
     {
         Answer created = await PutAsync("""{"value":5}""");
         (await DeleteAsync(("If-Match", "\"1\""))).ExpectProblem(412, "precondition-failed");
@@ -211,7 +211,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_list_is_sorted_and_comes_in_pages()
+    public async Task List_is_sorted_and_paginated()
     {
         string prefix = $"list-{Guid.NewGuid():n}";
         foreach (string end in new[] { "c", "a", "b" })
@@ -236,19 +236,19 @@ public class CounterEndpointTests(ServiceFixture fixture)
     [InlineData("limit=", "limit")]
     [InlineData("limit=-1", "limit")]
     [InlineData("limit=1&limit=2", "limit")]
-    [InlineData("prefix=a%20b", "prefix")]
+    [InlineData("prefix=a*b", "prefix")]
     [InlineData("after=.a", "after")]
     [InlineData("Prefix=a", "Prefix")]
     [InlineData("perfix=a", "perfix")]
-    public async Task A_malformed_query_is_refused(string query, string parameter) =>
+    public async Task Invalid_query_is_rejected(string query, string parameter) =>
         (await fixture.Caller.GetAsync($"/v1/counters?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(parameter);
 
     [Fact]
-    public async Task Query_parameters_are_for_lists_alone() =>
+    public async Task List_parameters_are_rejected_on_other_routes() =>
         (await fixture.Caller.GetAsync($"{_counter}?limit=1")).ExpectProblem(400, "invalid-request").ExpectErrors("limit");
 
     [Fact]
-    public async Task HEAD_answers_like_GET_without_a_body()
+    public async Task HEAD_matches_GET_without_a_body()
     {
         await PutAsync("""{"value":5}""");
         Answer got = await fixture.Caller.GetAsync(_counter);
@@ -262,7 +262,7 @@ public class CounterEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_wrong_method_is_told_all_the_right_ones()
+    public async Task Wrong_method_returns_405_with_the_allowed_methods()
     {
         Answer answer = await fixture.Caller.PostAsync(_counter);
 

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Dapr;
 
-/// <summary>Locks as a program of Dapr takes them, with the answers that Dapr gives.</summary>
+/// <summary>The Dapr-compatible lock API returns the same responses as Dapr.</summary>
 [Collection(SharedService.Name)]
 public sealed class DaprEndpointTests(ServiceFixture fixture)
 {
@@ -12,7 +12,7 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
     private string Lock => $"/v1/locks/store:{_resource}";
 
     [Fact]
-    public async Task A_resource_is_locked_once_be_it_for_the_same_owner()
+    public async Task Held_lock_cannot_be_acquired_again_even_by_the_same_owner()
     {
         Assert.Equal("""{"success":true}""", (await LockAsync("vader")).Expect(200).Body);
 
@@ -23,7 +23,7 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task An_unlock_tells_what_became_of_it_in_the_numbers_of_Dapr()
+    public async Task Unlock_returns_the_Dapr_status_codes()
     {
         Assert.Equal("""{"status":1}""", (await UnlockAsync("vader")).Expect(200).Body);
         await LockAsync("vader");
@@ -34,7 +34,7 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_name_of_an_owner_ends_no_lease_that_was_not_taken_with_Dapr()
+    public async Task Unlock_does_not_release_an_ordinary_lease_with_the_same_owner()
     {
         (await fixture.Caller.PostAsync($"{Lock}/acquire", """{"owner":"vader"}""")).Expect(200);
 
@@ -42,7 +42,7 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repeated_request_is_answered_again_under_a_key()
+    public async Task Retry_with_the_same_key_replays_the_response()
     {
         await LockAsync("vader", ("Idempotency-Key", "a"));
 
@@ -52,12 +52,12 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
     }
 
     [Theory]
-    [InlineData("""{"resourceId":"a b","lockOwner":"x","expiryInSeconds":1}""", "resourceId")]
+    [InlineData("""{"resourceId":"a*b","lockOwner":"x","expiryInSeconds":1}""", "resourceId")]
     [InlineData("""{"lockOwner":"x","expiryInSeconds":1}""", "resourceId")]
     [InlineData("""{"resourceId":"a","expiryInSeconds":1}""", "lockOwner")]
     [InlineData("""{"resourceId":"a","lockOwner":"x"}""", "expiryInSeconds")]
     [InlineData("""{"resourceId":"a","lockOwner":"x","expiryInSeconds":86401}""", "expiryInSeconds")]
-    public async Task What_cannot_be_locked_is_refused(string body, string member) =>
+    public async Task Invalid_lock_request_is_rejected(string body, string member) =>
         (await fixture.Caller.PostAsync("/v1.0-alpha1/lock/store", body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     private Task<Answer> LockAsync(string owner, params (string, string)[] headers) =>
@@ -71,15 +71,15 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
         fixture.Caller.PostAsync("/v1.0-alpha1/unlock/store", $$"""{"resourceId":"{{_resource}}","lockOwner":"{{owner}}"}""", headers);
 }
 
-/// <summary>The same where callers need a key.</summary>
+/// <summary>The Dapr-compatible lock API with authentication.</summary>
 [Collection(SharedKeyedService.Name)]
 public sealed class DaprAccessTests(KeyedService service)
 {
     [Fact]
-    public async Task The_token_of_Dapr_is_a_key_and_counts_for_the_locks_that_it_may_use()
+    public async Task Dapr_API_token_is_an_API_key_with_lock_permissions()
     {
         TestKey key = (await service.AddAsync(("dapr", ["use locks/store:mine.*"])))[0];
-        var caller = new Caller(service.Process.Http, ("dapr-api-token", key.Text));
+        var caller = new Caller(service.Instance.Http, ("dapr-api-token", key.Text));
 
         (await caller.PostAsync("/v1.0-alpha1/lock/store", """{"resourceId":"mine.a","lockOwner":"x","expiryInSeconds":60}""")).Expect(200);
 

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Elections;
 
-/// <summary>Elections as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of elections. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class ElectionEndpointTests(ServiceFixture fixture)
 {
     private readonly string _election = $"/v1/elections/election-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_leader_has_the_contracts_shape_and_everybody_sees_it()
+    public async Task Campaign_returns_the_documented_fields_and_the_leader_is_visible()
     {
         Answer elected = (await PostAsync("campaign", """{"candidate":"node-3","value":{"at":[1,null]},"ttlMs":45000}""")).Expect(200);
 
@@ -31,7 +31,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_leader_that_comes_again_with_its_lease_leads_on_at_once_with_its_new_value()
+    public async Task Campaign_with_the_current_lease_keeps_leadership_and_updates_the_value()
     {
         Answer elected = (await PostAsync("campaign", """{"candidate":"node-3","value":1,"ttlMs":600000}""")).Expect(200);
 
@@ -50,7 +50,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_deposed_leader_learns_it_and_the_next_candidate_leads()
+    public async Task Deposed_leader_gets_lease_lost_and_the_next_candidate_is_elected()
     {
         string lease = (await PostAsync("campaign", """{"candidate":"node-3","ttlMs":600000}""")).Expect(200).Text("leaseId");
         Task<Answer> next = PostAsync("campaign", """{"candidate":"node-5","waitMs":60000}""");
@@ -65,7 +65,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_candidate_that_is_not_elected_is_told_who_leads()
+    public async Task Not_elected_error_names_the_leader()
     {
         Answer elected = (await PostAsync("campaign", """{"candidate":"node-3"}""")).Expect(200);
 
@@ -80,7 +80,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_leader_proclaims_renews_and_resigns_until_its_lease_is_lost()
+    public async Task Leader_can_proclaim_renew_and_resign_until_its_lease_ends()
     {
         string lease = (await PostAsync("campaign", """{"candidate":"node-3","value":1}""")).Expect(200).Text("leaseId");
 
@@ -101,7 +101,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_leader_of_a_later_term_is_waited_for()
+    public async Task Get_waits_for_a_leader_with_a_higher_term()
     {
         Answer first = (await PostAsync("campaign", """{"candidate":"a"}""")).Expect(200);
         Task<Answer> poll = fixture.Caller.GetAsync($"{_election}?after={first.Number("term")}&waitMs=60000");
@@ -113,7 +113,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Events_tell_who_leads_also_if_its_value_was_written_over_several_lines()
+    public async Task Events_report_the_leader_even_if_its_value_has_line_breaks()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{_election}/events");
         Assert.Equal(["name", "leader", "candidates"], (await events.NextAsync()).Data.Select(member => member.Key));
@@ -134,14 +134,14 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
 
     [Theory]
     [InlineData("campaign", """{}""", "candidate")]
-    [InlineData("campaign", """{"candidate":"a b"}""", "candidate")]
+    [InlineData("campaign", """{"candidate":"a*b"}""", "candidate")]
     [InlineData("campaign", """{"candidate":"a","ttlMs":1}""", "ttlMs")]
     [InlineData("campaign", """{"candidate":"a","waitMs":600001}""", "waitMs")]
     [InlineData("campaign", """{"candidate":"a","owner":"b"}""", "owner")]
     [InlineData("proclaim", """{"value":1}""", "leaseId")]
     [InlineData("proclaim", """{"leaseId":"x"}""", "value")]
     [InlineData("resign", """{"leaseId":"x","successor":".a"}""", "successor")]
-    public async Task Bad_input_is_refused_and_changes_nothing(string verb, string body, string member)
+    public async Task Invalid_request_is_rejected_and_changes_nothing(string verb, string body, string member)
     {
         Answer refused = await PostAsync(verb, body);
 
@@ -151,14 +151,14 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_value_of_more_than_4_KiB_is_refused() =>
+    public async Task Value_over_4_KiB_is_rejected() =>
         (await PostAsync("campaign", $$"""{"candidate":"a","value":"{{new string('x', 4095)}}"}""")).ExpectProblem(400, "invalid-request");
 
     [Theory]
     [InlineData("?waitMs=-1")]
     [InlineData("?after=x")]
     [InlineData("?waitMs=600001")]
-    public async Task A_bad_query_is_refused(string query) =>
+    public async Task Invalid_query_is_rejected(string query) =>
         (await fixture.Caller.GetAsync(_election + query)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_election}/{verb}", body);

@@ -3,19 +3,19 @@ using LockService.Testing;
 
 namespace LockService.Api.Tests.EndToEnd;
 
-/// <summary>What stands under one heading of a page. A tutorial is one section: its steps build on each other.</summary>
+/// <summary>The examples under one heading of a page. A tutorial is a single section, because its steps depend on each other.</summary>
 /// <param name="Title">The page and the heading.</param>
 /// <param name="Examples">Its examples, in order.</param>
 internal sealed record DocumentSection(string Title, List<DocumentExample> Examples)
 {
-    /// <summary>Stands before a block that no test can run here, with the reason. Readers do not see it.</summary>
+    /// <summary>The HTML comment that precedes a block that cannot be run in a test, followed by the reason.</summary>
     private const string NotRun = "<!-- not run: ";
 
     private const string Tutorials = "docs/tutorials/";
 
     /// <summary>
-    /// Reads the sections of a page that have examples. Blocks of <c>sh</c> and <c>python</c> are commands; a block of <c>text</c> behind one shows its answer.
-    /// Sessions with <c>lockctl</c>, blocks of <c>console</c>, are run by its own tests.
+    /// Reads the sections of a page that have examples. <c>sh</c> and <c>python</c> blocks are commands, and a following <c>text</c> block
+    /// is the expected output. <c>console</c> blocks are <c>lockctl</c> sessions, which its own tests run.
     /// </summary>
     internal static IEnumerable<DocumentSection> Read(string page)
     {
@@ -73,13 +73,11 @@ internal sealed record DocumentSection(string Title, List<DocumentExample> Examp
                 Examples[^1] = Examples[^1] with { Shown = block.Trim() };
                 break;
             case "bash" or "shell":
-                throw new FormatException(
-                    $"{Title}: write commands as blocks of 'sh', without a prompt, and their answer as one of 'text'."
-                );
+                throw new FormatException($"{Title}: write commands as 'sh' blocks without a prompt, and their output as a 'text' block.");
         }
     }
 }
 
-/// <param name="Command">What the reader types.</param>
-/// <param name="Shown">What the document says that is printed; empty if it does not say.</param>
+/// <param name="Command">The command to run.</param>
+/// <param name="Shown">The output shown on the page, or empty if none is shown.</param>
 internal sealed record DocumentExample(string Command, string Shown);

@@ -6,12 +6,12 @@ using Xunit;
 namespace LockService.Api.Tests.EndToEnd;
 
 /// <summary>
-/// Runs the examples of the documents as their readers do, and compares the answers with those that are shown. The sections of a page stand alone,
-/// each in a shell and a directory of its own. All run in order and then once more from the last to the first, so that no reader needs another section,
-/// or a service that nobody has used.
+/// Runs the examples in the documentation and compares their output with what the pages show. Each section runs in its own shell and
+/// directory. All sections run in order and then in reverse, which shows that none depends on another or on an empty store.
 /// </summary>
+[Trait("Category", "Integration")]
 public sealed class DocumentTests()
-    : ClusterTests(
+    : InProcessClusterTests(
         1,
         "--LockService:StoreDeadlineMs=20000",
         "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks"
@@ -21,21 +21,30 @@ public sealed class DocumentTests()
 
     private const string Needs = "<!-- needs ";
 
-    /// <summary>Where the examples find lockctl, Consul if tests/run.sh could get it, and all others.</summary>
+    /// <summary>The PATH for the examples: lockctl, Consul if tests/run.sh installed it, and the system's programs.</summary>
     private static readonly string s_path =
         $"{AppContext.BaseDirectory}:{Repository.File("artifacts/consul/bin")}:{Environment.GetEnvironmentVariable("PATH")}";
 
-    /// <summary>Far more than the slowest example needs; one that waits for something that does not come ends here.</summary>
+    /// <summary>Far longer than the slowest example needs. It only stops an example that hangs.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public async Task Every_example_gives_what_is_shown_twice_and_in_any_order()
+    public async Task Every_example_prints_what_is_shown_when_run_twice_in_different_orders()
     {
-        string[] pages = ["README.md", "examples/README.md", .. Pages("docs")];
+        string[] pages = ["examples/README.md", .. Pages("docs").Except(Pages("docs/tutorials"))];
         DocumentSection[] sections = [.. pages.SelectMany(DocumentSection.Read)];
 
         Assert.True(sections.Sum(section => section.Examples.Count) > 80, "the examples were not found");
         await CompareAsync(sections.Concat(sections.Reverse()));
+    }
+
+    [Fact]
+    public async Task Readme_quick_start_prints_what_is_shown_on_a_new_service()
+    {
+        DocumentSection quickStart = Assert.Single(DocumentSection.Read("README.md"));
+
+        Assert.Equal(5, quickStart.Examples.Count);
+        await CompareAsync([quickStart]);
     }
 
     [Fact]
@@ -48,9 +57,12 @@ public sealed class DocumentTests()
     }
 
     private static IEnumerable<string> Pages(string folder) =>
-        Directory.GetFiles(Repository.File(folder), "*.md").Select(page => $"{folder}/{Path.GetFileName(page)}").Order();
+        Directory
+            .GetFiles(Repository.File(folder), "*.md", SearchOption.AllDirectories)
+            .Select(page => $"{folder}/{Path.GetRelativePath(Repository.File(folder), page)}")
+            .Order();
 
-    /// <summary>A page may begin with a program that it needs, if that cannot be had everywhere.</summary>
+    /// <summary>Checks that the program named in a page's first line, if any, is installed.</summary>
     private static bool HasItsPrograms(string page)
     {
         string first = File.ReadLines(Repository.File(page)).First();
@@ -68,7 +80,7 @@ public sealed class DocumentTests()
             wrong.AddRange(
                 section
                     .Examples.Zip(answers)
-                    .Select(pair => (pair.First.Command, Difference: ShownAnswer.Difference(pair.First.Shown, pair.Second)))
+                    .Select(pair => (pair.First.Command, Difference: ShownResponse.Difference(pair.First.Shown, pair.Second)))
                     .Where(pair => pair.Difference.Length > 0)
                     .Select(pair => $"{section.Title}\n{pair.Command}{pair.Difference}\n")
             );
@@ -85,7 +97,7 @@ public sealed class DocumentTests()
             script.Append(example.Command).Append($"\necho; echo {End}\n");
         }
 
-        // What the documents call by these names is here somewhere else.
+        // Replace the addresses in the documentation with those of the test cluster.
         script.Replace("localhost:8080", Cluster.One.Address.Authority).Replace("127.0.0.1:2181", Cluster.ZooKeeper.ConnectString);
         string directory = Directory.CreateTempSubdirectory("lockservice-documents-").FullName;
         File.CreateSymbolicLink(Path.Combine(directory, "examples"), Repository.File("examples"));

@@ -5,16 +5,32 @@ using Xunit;
 
 namespace LockService.Api.Tests.EndToEnd;
 
-/// <summary>A program of <c>examples/</c> that holds a lock while a job runs.</summary>
-/// <param name="Language">What it is written in.</param>
-/// <param name="Command">How it is started; the lock and the job follow.</param>
+/// <summary>One of the programs in <c>examples/</c> that hold a lock while a job runs.</summary>
+/// <param name="Language">The program's language.</param>
+/// <param name="Command">The command line, to which the lock and the job are appended.</param>
 internal sealed record HoldLockProgram(string Language, params string[] Command)
 {
-    /// <summary>Compiles those that need it.</summary>
+    /// <summary>Fills the directory <c>$0</c> with tools that behave like macOS's: sh is bash, there is no setsid, and od pads its columns.</summary>
+    private const string CreateToolsLikeMacOS = """
+        mkdir "$0" && cd "$0"
+        for tool in bash curl grep mkfifo mktemp perl rm sed sleep tr uname; do ln -s "$(command -v $tool)" .; done
+        ln -s bash sh
+        printf '#!/bin/sh\n%s "$@" | sed "s/ /   /g"\n' "$(command -v od)" > od
+        chmod +x od
+        """;
+
+    /// <summary>Returns all the programs, compiling those that need it.</summary>
     internal static async Task<IReadOnlyList<HoldLockProgram>> BuildAllAsync(string directory)
     {
         await RunAsync("javac", "-d", directory, Example("HoldLock.java"));
-        return [new("bash", "bash", Example("hold-lock.sh")), new("Java", "java", "-cp", directory, "HoldLock")];
+        string likeMacOS = Path.Combine(directory, "like-macos");
+        await RunAsync("sh", "-ec", CreateToolsLikeMacOS, likeMacOS);
+        return
+        [
+            new("dash", "dash", Example("hold-lock.sh")),
+            new("macOS", "env", $"PATH={likeMacOS}", "sh", Example("hold-lock.sh")),
+            new("Java", "java", "-cp", directory, "HoldLock"),
+        ];
     }
 
     private static string Example(string name) => Repository.File($"examples/{name}");
@@ -28,23 +44,23 @@ internal sealed record HoldLockProgram(string Language, params string[] Command)
     }
 }
 
-/// <summary>Such a program while it runs, and its job: a script that writes the ids of its processes into the file <c>$0</c>.</summary>
+/// <summary>A running example program and its job. The job is a script that writes its process ids to the file <c>$0</c>.</summary>
 internal sealed class HeldJob : IDisposable
 {
-    /// <summary>Among the fields of a process's state, counted from behind its name.</summary>
+    /// <summary>The index of the start time in /proc/PID/stat, counted from the field after the process name.</summary>
     private const int StartTime = 19;
 
     private readonly Process _program;
     private readonly string _processes;
 
-    /// <summary>When the job was first seen to run, in hundredths of a second since the system has started.</summary>
+    /// <summary>When the job was first seen running, in hundredths of a second since boot.</summary>
     private long _runningAt = long.MaxValue;
 
     private HeldJob(Process program, string name, string processes) => (_program, Lock, _processes) = (program, name, processes);
 
     internal string Lock { get; }
 
-    /// <summary>Whether the job has come so far that it has written its processes down.</summary>
+    /// <summary>Whether the job has started and recorded its process ids.</summary>
     internal bool Runs
     {
         get
@@ -60,7 +76,7 @@ internal sealed class HeldJob : IDisposable
         }
     }
 
-    /// <summary>Whether none of the job's processes is left.</summary>
+    /// <summary>Whether all of the job's processes have exited.</summary>
     internal bool HasGone => !File.ReadAllText(_processes).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Any(IsAlive);
 
     internal static HeldJob Start(HoldLockProgram program, string directory, string name, Uri service, string script)
@@ -78,14 +94,9 @@ internal sealed class HeldJob : IDisposable
         return _program.ExitCode;
     }
 
-    internal async Task SignalAsync(string signal)
-    {
-        using Process kill = Process.Start("sh", ["-c", "kill -$0 $1", signal, _program.Id.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync();
-        Assert.Equal(0, kill.ExitCode);
-    }
+    internal async Task SignalAsync(string signal) => Assert.True(await ChildProcess.TrySignalAsync(_program.Id, signal));
 
-    /// <summary>Kills the program; its job ends by itself, as is promised.</summary>
+    /// <summary>Kills the program. Its job is then expected to exit by itself.</summary>
     public void Dispose()
     {
         _program.Kill();
@@ -93,8 +104,8 @@ internal sealed class HeldJob : IDisposable
     }
 
     /// <summary>
-    /// A process that has ended and that nobody has asked for is a zombie, and does nothing more. One that began later has only got the same id: tests start so many
-    /// threads that the system uses each id again after some seconds.
+    /// Treats zombies as exited. A process that started later than the job has merely reused its id, which happens within seconds because
+    /// the tests start so many threads.
     /// </summary>
     private bool IsAlive(string process)
     {

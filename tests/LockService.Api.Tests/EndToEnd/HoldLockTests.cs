@@ -4,9 +4,10 @@ using Xunit;
 namespace LockService.Api.Tests.EndToEnd;
 
 /// <summary>
-/// What the programs of <c>examples/</c> promise to whoever copies them. All languages are tried together, since most of the time goes into waiting for leases.
+/// The guarantees of the programs in <c>examples/</c>. All languages run in one test, because most of the time is spent waiting for leases.
 /// </summary>
-public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadlineMs=20000"), IDisposable
+[Trait("Category", "Integration")]
+public sealed class HoldLockTests() : InProcessClusterTests(1, "--LockService:StoreDeadlineMs=20000"), IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-examples-").FullName;
 
@@ -18,26 +19,33 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
         IReadOnlyList<HoldLockProgram> programs = await HoldLockProgram.BuildAllAsync(_directory);
         using var link = new Link(Cluster.One.Address.Port);
         var cutOff = new List<HeldJob>();
+        var suspendedJobs = new List<HeldJob>();
+        var takeovers = new List<Task>();
         try
         {
-            // One after the other: they need the processor to start, and their requests have deadlines.
+            // Start them sequentially: start-up is CPU-bound, and their requests have deadlines.
             foreach (HoldLockProgram program in programs)
             {
                 await RunsNoJobWithoutTheLockAsync(program);
                 await EndsWithTheJobAsync(program);
                 await EndsTheJobWhenToldToEndAsync(program);
                 await EndsTheJobWhenKilledAsync(program);
-                // This job hangs: it does not hear that it is to end.
+                // These jobs ignore SIGTERM, so only SIGKILL stops them.
+                HeldJob suspended = await StartAsync(program, "suspended", Cluster.One.Address, "trap '' TERM; ");
+                suspendedJobs.Add(suspended);
+                await suspended.SignalAsync("STOP");
+                takeovers.Add(HasGoneWhileSuspendedAsync(suspended));
                 cutOff.Add(await StartAsync(program, "cut-off", new Uri($"http://127.0.0.1:{link.Port}"), "trap '' TERM; "));
             }
 
             await Task.WhenAll(cutOff.Select(job => RenewedAsync(job.Lock)));
             link.Stall();
-            await Task.WhenAll(cutOff.Select(HasGoneBeforeTheNextHolderAsync));
+            await Task.WhenAll([.. cutOff.Select(HasGoneBeforeTheNextHolderAsync), .. takeovers]);
         }
         finally
         {
             cutOff.ForEach(job => job.Dispose());
+            suspendedJobs.ForEach(job => job.Dispose());
         }
     }
 
@@ -49,13 +57,13 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
         Assert.False(job.Runs, $"{program.Language}: the job ran without the lock");
     }
 
-    /// <summary>The exit code is the job's, nothing of it is left, and the next one gets the lock at once.</summary>
+    /// <summary>Checks that the program exits with the job's code, leaves no process behind and releases the lock.</summary>
     private async Task EndsWithTheJobAsync(HoldLockProgram program)
     {
         using HeldJob job = HeldJob.Start(program, _directory, "ends", Cluster.One.Address, "sleep 600 & echo $! > $0; exit 7");
 
         Assert.Equal(7, await job.ExitedAsync());
-        Assert.True(job.HasGone, $"{program.Language}: a process of the job lives on");
+        Assert.True(job.HasGone, $"{program.Language}: a process of the job is still running");
         await ExpectReleasedAsync(job);
     }
 
@@ -66,7 +74,7 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
         await job.SignalAsync("TERM");
 
         Assert.NotEqual(0, await job.ExitedAsync());
-        Assert.True(job.HasGone, $"{program.Language}: the job lives on");
+        Assert.True(job.HasGone, $"{program.Language}: the job is still running");
         await ExpectReleasedAsync(job);
     }
 
@@ -76,14 +84,14 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
 
         await job.SignalAsync("KILL");
 
-        await Eventually.TrueAsync($"{program.Language}: the job has gone", () => job.HasGone);
+        await Eventually.TrueAsync($"{program.Language}: the job has exited", () => job.HasGone);
         Assert.True(
             (bool)(await Caller.GetAsync($"/v1/locks/{job.Lock}")).Json["held"]!,
-            $"{program.Language}: the lock was given back while the job ended"
+            $"{program.Language}: the lock was released before the job had exited"
         );
     }
 
-    /// <summary>A job of two processes that lasts longer than any test.</summary>
+    /// <summary>Starts a job of two processes that runs longer than any test.</summary>
     private async Task<HeldJob> StartAsync(HoldLockProgram program, string name, Uri service, string first = "")
     {
         HeldJob job = HeldJob.Start(program, _directory, name, service, first + "sleep 600 & echo $$ $! > $0; wait");
@@ -101,11 +109,20 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
     {
         (await Caller.PostAsync($"/v1/locks/{job.Lock}/acquire", """{"waitMs":120000}""")).Expect(200);
 
-        Assert.True(job.HasGone, $"{job.Lock}: the job still ran when the next one got the lock");
+        Assert.True(job.HasGone, $"{job.Lock}: the job was still running when the next client acquired the lock");
         Assert.NotEqual(0, await job.ExitedAsync());
     }
 
-    /// <summary>A program waits for a few seconds for the answer to its release, but on a slow machine that may come later.</summary>
+    private async Task HasGoneWhileSuspendedAsync(HeldJob job)
+    {
+        (await Caller.PostAsync($"/v1/locks/{job.Lock}/acquire", """{"waitMs":120000}""")).Expect(200);
+
+        Assert.True(job.HasGone, $"{job.Lock}: the job was still running when the next client acquired the lock");
+    }
+
+    /// <summary>
+    /// Waits for the release, which on a slow machine can be applied after the program has stopped waiting for its response.
+    /// </summary>
     private async Task ExpectReleasedAsync(HeldJob job)
     {
         await Eventually.TrueAsync($"{job.Lock} is released", () =>

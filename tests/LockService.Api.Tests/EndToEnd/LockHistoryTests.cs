@@ -7,30 +7,38 @@ using Xunit.Abstractions;
 namespace LockService.Api.Tests.EndToEnd;
 
 /// <summary>
-/// What many clients of three instances saw, checked against every promise about locks. <c>LOCKSERVICE_LONG=1</c> runs it at full length,
-/// <c>LOCKSERVICE_SEED</c> with the clients of an earlier run.
+/// Records what many clients of three instances see, and checks that history against every lock guarantee. <c>LOCKSERVICE_SEED</c> repeats
+/// the random choices of an earlier run.
 /// </summary>
+[Trait("Category", "Integration")]
 public sealed class LockHistoryTests(ITestOutputHelper output)
     : ClusterTests(3, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=10000")
 {
     private const string Parent = "/lockservice/locks";
 
-    /// <summary>Beyond it a lease's end is told, but fails nothing: a loaded machine cannot keep the promise. The simulation holds the service to it.</summary>
+    /// <summary>
+    /// A lease that expires later than this is reported but does not fail the test, because a loaded machine cannot meet the bound. The
+    /// simulation enforces it.
+    /// </summary>
     private static readonly TimeSpan s_promisedOvershoot = TimeSpan.FromSeconds(1);
 
-    private static readonly bool s_long = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1";
+    [Fact]
+    public Task No_lock_guarantee_is_violated_with_a_mix_of_client_behaviors() => RunAndCheckAsync(operations: 4_000);
 
     [Fact]
-    public async Task No_promise_about_locks_is_broken_to_clients_of_all_manners()
+    [Trait("Category", "Long")]
+    public Task No_lock_guarantee_is_violated_in_100_000_operations() => RunAndCheckAsync(operations: 100_000);
+
+    private async Task RunAndCheckAsync(int operations)
     {
         int seed = Seeds.Draw(output.WriteLine);
         var history = new LockHistory();
         var caller = new ServiceCaller(Cluster.Clients);
         var workload = new LockWorkload(caller, history, new LockLoad(), seed);
 
-        await workload.RunAsync(s_long ? 100_000 : 4_000);
+        await workload.RunAsync(operations);
         output.WriteLine($"{history.Operations.Count} operations in {history.Now.TotalSeconds:F1} s: {Counts(history)}");
-        await Eventually.TrueAsync("all locks are free and nobody waits", () => AllAreFreeAsync(workload), TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync("all locks are free and have no waiters", () => AllAreFreeAsync(workload), TimeSpan.FromMinutes(1));
 
         IReadOnlyList<LoggedTransaction> log = ((ZooKeeperServer)Cluster.ZooKeeper).ReadTransactions();
         CheckReport[] reports = Check(history, log);
@@ -39,7 +47,7 @@ public sealed class LockHistoryTests(ITestOutputHelper output)
         Assert.All(reports, report => Assert.Empty(report.Violations));
         Assert.Empty(caller.Unexpected);
         Assert.Empty(workload.Lost);
-        // The controls: clients who came too late do harm where nothing fences them off, and the checkers see what is wrong.
+        // Negative controls: without fencing, late clients do cause lost updates, and the checkers do detect a corrupted history.
         Assert.NotEmpty(workload.LostWithoutFence);
         Assert.All(Check(Distorted(history), log), report => Assert.NotEmpty(report.Violations));
     }
@@ -55,7 +63,7 @@ public sealed class LockHistoryTests(ITestOutputHelper output)
             LockLogChecker.Check(log, Parent, history),
         ];
 
-    /// <summary>The history as a service would have made it that gave the first locks' tokens in the wrong order.</summary>
+    /// <summary>Corrupts the history by putting the first fencing tokens in the wrong order.</summary>
     private static LockHistory Distorted(LockHistory history)
     {
         long most = history.Operations.Max(operation => operation.Token) + 1;

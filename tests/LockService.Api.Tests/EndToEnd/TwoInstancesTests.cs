@@ -4,11 +4,12 @@ using Xunit;
 
 namespace LockService.Api.Tests.EndToEnd;
 
-/// <summary>What holds for two service processes on one ZooKeeper, and when one of them is killed.</summary>
-public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:SessionTimeoutMs=4000")
+/// <summary>Two service processes on one ZooKeeper, including the crash of one of them.</summary>
+[Trait("Category", "Integration")]
+public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=20000")
 {
     [Fact]
-    public async Task What_one_grants_the_other_renews_and_releases()
+    public async Task Lease_from_one_instance_is_renewed_and_released_on_the_other()
     {
         Answer grant = await Cluster.One.PostAsync("/v1/locks/report/acquire", new { ttlMs = 30_000 });
         Assert.Equal(HttpStatusCode.OK, grant.Status);
@@ -24,7 +25,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
     }
 
     [Fact]
-    public async Task When_one_is_killed_its_grants_live_on_and_its_waiters_are_gone_within_the_session_timeout()
+    public async Task Killed_instance_keeps_its_leases_and_loses_its_waiters_within_the_session_timeout()
     {
         string kept = (await Cluster.One.PostAsync("/v1/locks/kept/acquire", new { ttlMs = 60_000 })).Text("leaseId");
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Text("leaseId");
@@ -45,7 +46,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
     }
 
     [Fact]
-    public async Task A_lease_whose_instance_was_killed_ends_although_nobody_waits_for_it()
+    public async Task Lease_of_a_killed_instance_expires_even_without_waiters()
     {
         await Cluster.One.PostAsync("/v1/locks/orphan/acquire", new { ttlMs = 2_000 });
         await Cluster.One.KillAsync();
@@ -57,14 +58,14 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
             }
         );
         await Eventually.TrueAsync(
-            "the holder's node is gone",
+            "the holder's znode is deleted",
             async () => await observer.GetChildrenAsync("/lockservice/locks/orphan") is null or { Names.Count: 0 },
             TimeSpan.FromSeconds(60)
         );
     }
 
     [Fact]
-    public async Task A_stopped_instance_answers_its_waiters_and_exits_cleanly()
+    public async Task Stopped_instance_responds_to_its_waiters_and_exits_cleanly()
     {
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Text("leaseId");
         Task<Answer>[] waiting =
@@ -75,7 +76,7 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
 
         await Cluster.One.TerminateAsync();
 
-        Answer[] answers = await Eventually.CompletesAsync("all waiters are answered", Task.WhenAll(waiting));
+        Answer[] answers = await Eventually.CompletesAsync("all waiters get a response", Task.WhenAll(waiting));
         Assert.All(answers, answer => Assert.Equal((HttpStatusCode.ServiceUnavailable, "draining"), (answer.Status, answer.Text("code"))));
         Assert.Equal(0, await Eventually.CompletesAsync("the process exits", Cluster.One.Exited));
         await QueueIsAsync("contended", 0);

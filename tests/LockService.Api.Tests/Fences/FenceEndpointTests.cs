@@ -2,7 +2,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Fences;
 
-/// <summary>Fences as the contract shows them.</summary>
+/// <summary>The HTTP contract of fences.</summary>
 [Collection(SharedService.Name)]
 public sealed class FenceEndpointTests(ServiceFixture fixture)
 {
@@ -18,14 +18,14 @@ public sealed class FenceEndpointTests(ServiceFixture fixture)
         Assert.Equal((_name, 42), (passed.Text("resource"), passed.Number("highest")));
         stale.ExpectProblem(409, "stale-token");
         Assert.Equal(42, stale.Number("highest"));
-        Assert.False(stale.Headers.ContainsKey("Retry-After"), "it never passes");
+        Assert.False(stale.Headers.ContainsKey("Retry-After"), "a retry with a stale token can never succeed");
         Assert.Equal(42, (await fixture.Caller.GetAsync($"/v1/fences/{_name}")).Expect(200).Number("highest"));
         Answer list = (await fixture.Caller.GetAsync($"/v1/fences?prefix={_name}")).Expect(200);
         Assert.Equal([_name], list.Json["items"]!.AsArray().Select(item => (string)item!["resource"]!));
     }
 
     [Fact]
-    public async Task A_removed_fence_has_forgotten()
+    public async Task Deleted_fence_accepts_any_token_again()
     {
         (await PassAsync("""{"fencingToken":42}""")).Expect(200);
 
@@ -40,7 +40,7 @@ public sealed class FenceEndpointTests(ServiceFixture fixture)
     [InlineData("""{}""")]
     [InlineData("""{"fencingToken":-1}""")]
     [InlineData("""{"fencingToken":"42"}""")]
-    public async Task Bad_input_is_refused_and_makes_no_fence(string body)
+    public async Task Invalid_request_is_rejected_and_creates_no_fence(string body)
     {
         Answer refused = await PassAsync(body);
 

@@ -3,14 +3,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Groups;
 
-/// <summary>Groups as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of groups. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class GroupEndpointTests(ServiceFixture fixture)
 {
     private readonly string _group = $"/v1/groups/group-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_member_has_the_contracts_shape_and_everybody_sees_it()
+    public async Task Join_returns_the_documented_fields_and_the_member_is_visible()
     {
         Answer joined = (await PostAsync("join", """{"member":"worker-3","data":{"at":[1,null]},"weight":2,"ttlMs":45000}""")).Expect(200);
 
@@ -30,7 +30,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_member_renews_changes_its_data_and_leaves_until_its_lease_is_lost()
+    public async Task Member_can_renew_update_its_data_and_leave_until_its_lease_ends()
     {
         string lease = (await PostAsync("join", """{"member":"a","data":1}""")).Expect(200).Text("leaseId");
 
@@ -51,7 +51,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_member_that_is_removed_learns_it_and_the_others_stay()
+    public async Task Removed_member_gets_lease_lost_and_the_others_stay()
     {
         string lease = (await PostAsync("join", """{"member":"a","ttlMs":600000}""")).Expect(200).Text("leaseId");
         (await PostAsync("join", """{"member":"b","ttlMs":600000}""")).Expect(200);
@@ -67,7 +67,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Members_and_changes_are_waited_for()
+    public async Task Get_waits_for_a_member_count_or_a_change()
     {
         Answer first = (await PostAsync("join", """{"member":"a"}""")).Expect(200);
         Answer few = await fixture.Caller.GetAsync($"{_group}?members=2&waitMs=100");
@@ -84,7 +84,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Work_is_assigned_revoked_and_released()
+    public async Task Partitions_are_assigned_revoked_and_released()
     {
         string a = (await PostAsync("join", """{"member":"a"}""")).Expect(200).Text("leaseId");
         string b = (await PostAsync("join", """{"member":"b"}""")).Expect(200).Text("leaseId");
@@ -109,7 +109,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Events_tell_who_comes_changes_and_goes()
+    public async Task Events_report_joins_updates_and_departures()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{_group}/events");
         Assert.Equal(["name", "generation", "members"], (await events.NextAsync()).Data.Select(member => member.Key));
@@ -130,7 +130,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
 
     [Theory]
     [InlineData("join", """{}""", "member")]
-    [InlineData("join", """{"member":"a b"}""", "member")]
+    [InlineData("join", """{"member":"a*b"}""", "member")]
     [InlineData("join", """{"member":"a","ttlMs":1}""", "ttlMs")]
     [InlineData("join", """{"member":"a","weight":0}""", "weight")]
     [InlineData("join", """{"member":"a","owner":"b"}""", "owner")]
@@ -141,8 +141,8 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("assignment", """{"leaseId":"x","partitions":1,"waitMs":600001}""", "waitMs")]
     [InlineData("assignment", """{"leaseId":"x","partitions":1,"released":[{"partition":0}]}""", "released[0].fencingToken")]
     [InlineData("assignment", """{"leaseId":"x","partitions":1,"released":[{"fencingToken":1}]}""", "released[0].partition")]
-    [InlineData("assignment", """{"leaseId":"x","partitions":1,"released":[null]}""", "released[0].partition")]
-    public async Task Bad_input_is_refused_and_changes_nothing(string verb, string body, string member)
+    [InlineData("assignment", """{"leaseId":"x","partitions":1,"released":[null]}""", "released[0]")]
+    public async Task Invalid_request_is_rejected_and_changes_nothing(string verb, string body, string member)
     {
         Answer refused = await PostAsync(verb, body);
 
@@ -155,7 +155,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("join", """{"member":"a","weight":"2"}""", "weight must be an integer")]
     [InlineData("assignment", """{"leaseId":"x","partitions":"6"}""", "partitions must be an integer")]
     [InlineData("assignment", """{"leaseId":"x"}""", "partitions is required")]
-    public async Task Who_sends_no_number_is_told_that_one_is_wanted(string verb, string body, string sentence)
+    public async Task Non_numeric_value_is_reported_as_a_type_error(string verb, string body, string sentence)
     {
         Answer refused = await PostAsync(verb, body);
 
@@ -167,7 +167,7 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("?members=1001")]
     [InlineData("?after=x")]
     [InlineData("?waitMs=600001")]
-    public async Task A_bad_query_is_refused(string query) =>
+    public async Task Invalid_query_is_rejected(string query) =>
         (await fixture.Caller.GetAsync(_group + query)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_group}/{verb}", body);

@@ -4,12 +4,27 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>Whoever may overrule others somewhere can ask who did.</summary>
+/// <summary>Administrators of a resource can query its audit records.</summary>
 [Collection(SharedKeyedService.Name)]
 public sealed class AuditEndpointTests(KeyedService service)
 {
+    [Theory]
+    [InlineData("locks", "acquire", """{"owner":"billing-7"}""", "billing-7")]
+    [InlineData("elections", "campaign", """{"candidate":"node-3"}""", "node-3")]
+    [InlineData("locks", "acquire", "{}", null)]
+    public async Task Item_shows_the_owner_that_the_request_named(string kind, string verb, string body, string? owner)
+    {
+        string name = $"owned.{Guid.NewGuid():n}";
+        Caller alice = await service.AddAsync("alice", "admin *");
+        (await alice.PostAsync($"/v1/{kind}/{name}/{verb}", body)).Expect(200);
+
+        JsonObject item = Assert.Single(await ItemsAsync(alice, $"kind={kind}&name={name}"));
+
+        Assert.Equal(owner, (string?)item["owner"]);
+    }
+
     [Fact]
-    public async Task What_was_done_to_a_resource_is_told_newest_first_with_who_and_why()
+    public async Task Records_of_a_resource_are_returned_newest_first_with_principal_and_reason()
     {
         Caller alice = await service.AddAsync("alice", "admin locks/audited.*", "use counters/audited.*");
         string lease = (await alice.PostAsync("/v1/locks/audited.a/acquire")).Expect(200).Text("leaseId");
@@ -25,17 +40,14 @@ public sealed class AuditEndpointTests(KeyedService service)
             items.Select(item => $"{item["method"]} {item["route"]} {item["status"]} {item["reason"]}")
         );
         Assert.All(items, item =>
-            Assert.Equal(
-                ("alice", "127.0.0.1", "audited.a"),
-                ((string)item["principal"]!, (string)item["address"]!, (string)item["resource"]!)
-            )
+            Assert.Equal(("alice", "127.0.0.1", "audited.a"), ((string)item["principal"]!, (string)item["address"]!, NamesIn(item)))
         );
         Assert.Single(await ItemsAsync(alice, "kind=locks&name=audited.a&limit=1"));
         Assert.DoesNotContain(lease[..20], string.Join('\n', items.Select(item => item.ToJsonString())), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_one_principal_did_within_a_time_is_found()
+    public async Task Records_are_filtered_by_principal_and_time()
     {
         string name = $"searched.{Guid.NewGuid():n}";
         Caller alice = await service.AddAsync("alice", "admin *");
@@ -59,7 +71,7 @@ public sealed class AuditEndpointTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Whoever_may_not_overrule_others_there_is_told_what_he_lacks()
+    public async Task Query_without_the_admin_permission_is_forbidden()
     {
         Caller user = await service.AddAsync("user", "use *", "admin locks/mine.*");
 
@@ -73,7 +85,7 @@ public sealed class AuditEndpointTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Of_a_request_about_many_names_everybody_is_shown_those_that_he_may_overrule()
+    public async Task Record_with_many_names_shows_only_those_that_the_client_may_administer()
     {
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
@@ -87,10 +99,10 @@ public sealed class AuditEndpointTests(KeyedService service)
 
         Caller admin = await service.AddAsync("admin", $"admin locks/{group}.a", $"admin counters/{group}.b", "admin service/*");
 
-        Assert.Equal($"{group}.a", (string)Assert.Single(await ItemsAsync(admin, $"kind=locks&name={group}.a"))["resource"]!);
-        JsonObject[] all = [.. (await ItemsAsync(admin, "limit=1000")).Where(item => item["resource"] is not null)];
-        Assert.Equal([$"counters {group}.b", $"locks {group}.a"], all.Select(item => $"{item["kind"]} {item["resource"]}"));
-        Assert.Equal($"{group}.a {group}.b", (string)(await ItemsAsync(owner, $"kind=locks&name={group}.a")).Single()["resource"]!);
+        Assert.Equal($"{group}.a", NamesIn(Assert.Single(await ItemsAsync(admin, $"kind=locks&name={group}.a"))));
+        JsonObject[] all = [.. (await ItemsAsync(admin, "limit=1000")).Where(item => item["resources"] is not null)];
+        Assert.Equal([$"counters {group}.b", $"locks {group}.a"], all.Select(item => $"{item["kind"]} {NamesIn(item)}"));
+        Assert.Equal($"{group}.a {group}.b", NamesIn((await ItemsAsync(owner, $"kind=locks&name={group}.a")).Single()));
     }
 
     [Theory]
@@ -99,12 +111,29 @@ public sealed class AuditEndpointTests(KeyedService service)
     [InlineData("kind=locks&name=.a", "name")]
     [InlineData("limit=1001", "limit")]
     [InlineData("since=yesterday", "since")]
-    public async Task What_cannot_be_asked_is_refused(string query, string wrong)
+    public async Task Invalid_query_is_rejected(string query, string wrong)
     {
         Caller operators = await service.AddAsync("operators", "admin *");
 
         (await operators.GetAsync($"/v1/audit?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(wrong);
     }
+
+    [Fact]
+    public async Task Name_with_spaces_and_quotes_is_one_name_in_permissions_and_in_the_audit()
+    {
+        string team = $"{Guid.NewGuid():n}";
+        string name = $"{team} \"night\" shift\\\U0001F600";
+        Caller owner = await service.AddAsync("owner", $"admin locks/{team} *");
+        Caller neighbor = await service.AddAsync("neighbor", $"admin locks/{team}", "admin service/*");
+
+        (await owner.PostAsync($"/v1/locks/{Uri.EscapeDataString(name)}/acquire")).Expect(200);
+
+        Assert.Equal(name, NamesIn(Assert.Single(await ItemsAsync(owner, $"kind=locks&name={Uri.EscapeDataString(name)}"))));
+        Assert.Empty(await ItemsAsync(neighbor, $"kind=locks&name={team}"));
+        (await owner.PostAsync($"/v1/locks/{team}/acquire")).ExpectProblem(403, "forbidden");
+    }
+
+    private static string NamesIn(JsonObject item) => string.Join(' ', item["resources"]!.AsArray().GetValues<string>());
 
     private static async Task<JsonObject[]> ItemsAsync(Caller caller, string query) =>
         [.. (await caller.GetAsync($"/v1/audit?{query}")).Expect(200).Json["items"]!.AsArray().Select(item => item!.AsObject())];

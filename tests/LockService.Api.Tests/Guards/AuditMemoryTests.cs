@@ -4,16 +4,16 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>An instance remembers the newest lines of its audit, and no more than it may.</summary>
+/// <summary>The in-memory audit buffer keeps the most recent lines within its size limit.</summary>
 public sealed class AuditMemoryTests
 {
     [Fact]
-    public void What_is_remembered_are_the_newest_whole_lines()
+    public void Buffer_keeps_the_newest_complete_lines()
     {
-        var memory = new AuditMemory(new GuardOptions { AuditMemoryBytes = 800 });
+        var memory = new AuditMemory(maxBytes: 800);
         for (int number = 100; number < 131; number++)
         {
-            memory.Add(AuditSort.Refusal, Encoding.ASCII.GetBytes($"line {number}\n"));
+            memory.Add(AuditCategory.Rejection, Encoding.ASCII.GetBytes($"line {number}\n"));
             string[] lines = Encoding.ASCII.GetString(memory.Read()[1].Span).Split('\n');
 
             int oldest = Math.Max(100, number - lines.Length + 2);
@@ -23,14 +23,14 @@ public sealed class AuditMemoryTests
     }
 
     [Fact]
-    public void Refusals_and_reads_push_out_no_change()
+    public void Rejections_and_reads_do_not_evict_changes()
     {
-        var memory = new AuditMemory(new GuardOptions { AuditMemoryBytes = 800 });
-        memory.Add(AuditSort.Change, "change\n"u8);
+        var memory = new AuditMemory(maxBytes: 800);
+        memory.Add(AuditCategory.Change, "change\n"u8);
         for (int i = 0; i < 1_000; i++)
         {
-            memory.Add(AuditSort.Refusal, "refusal\n"u8);
-            memory.Add(AuditSort.Read, "read\n"u8);
+            memory.Add(AuditCategory.Rejection, "refusal\n"u8);
+            memory.Add(AuditCategory.Read, "read\n"u8);
         }
 
         Assert.Equal("change\n", Encoding.ASCII.GetString(memory.Read()[0].Span));

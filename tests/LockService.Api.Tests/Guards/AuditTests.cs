@@ -4,13 +4,13 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>It is known who did what.</summary>
+/// <summary>The audit log records who made each change.</summary>
 public sealed class AuditTests
 {
     [Fact]
-    public async Task Changes_and_refusals_leave_a_line_each_without_secrets_and_reads_none()
+    public async Task Changes_and_rejections_are_logged_without_secrets_and_reads_are_not()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
+        await using StandaloneService service = await StandaloneService.StartAsync();
         Caller caller = service.Caller;
         string lease = (await caller.PostAsync("/v1/locks/report/acquire", """{"metadata":{"hidden":"in-the-body"}}""")).Text("leaseId");
         (await caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""")).Expect(200);
@@ -23,7 +23,7 @@ public sealed class AuditTests
         (await caller.SendAsync(HttpMethod.Delete, "/v1/counters/hits", null, ("X-Request-Id", "r-1"))).Expect(204);
         (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/report?reason=stuck", null)).Expect(204);
 
-        IReadOnlyList<JsonObject> lines = await LinesAsync(service, 6);
+        IReadOnlyList<JsonObject> lines = await LinesAsync(service.Process, 6);
 
         Assert.Equal(
             [
@@ -34,7 +34,7 @@ public sealed class AuditTests
                 "DELETE /v1/counters/{name} hits 204",
                 "DELETE /v1/locks/{name} report 204",
             ],
-            lines.Select(line => $"{line["Method"]} {line["Route"]} {line["Resource"]} {line["Status"]}")
+            lines.Select(line => $"{line["Method"]} {line["Route"]} {line["Resources"]?.AsArray().Single()} {line["Status"]}")
         );
         Assert.All(lines, line => Assert.Equal("127.0.0.1", (string)line["Address"]!));
         Assert.Equal(
@@ -47,9 +47,9 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Every_name_of_a_change_is_told_however_many_there_are()
+    public async Task All_names_of_a_change_are_logged_however_many_there_are()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
+        await using InProcessService service = await InProcessService.StartAsync();
         string[] counters = [.. Enumerable.Range(0, 60).Select(i => $"{new string('c', 190)}.{i}")];
         string operations = string.Join(',', counters.Select(name => $$$"""{"increment":{"counter":"{{{name}}}"}}"""));
         (
@@ -59,30 +59,15 @@ public sealed class AuditTests
         IReadOnlyList<JsonObject> lines = await LinesAsync(service, 3);
 
         Assert.Equal(["counters", "counters", "queues"], lines.Select(line => (string)line["Kind"]!));
-        Assert.Equal([.. counters, "q"], lines.SelectMany(line => ((string)line["Resource"]!).Split(' ')));
+        Assert.Equal([.. counters, "q"], lines.SelectMany(line => line["Resources"]!.AsArray().GetValues<string>()));
         Assert.Single(lines.Select(line => (string)line["RequestId"]!).Distinct());
-        Assert.All(service.Process.AuditTail(), line => Assert.InRange(line.Length, 0, 16 * 1024));
+        Assert.All(service.AuditTail(), line => Assert.InRange(line.Length, 0, 16 * 1024));
     }
 
     [Fact]
-    public async Task Whoever_has_requests_forgotten_is_told_of()
+    public async Task Reads_are_logged_if_enabled()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
-        string record = (await service.Caller.PostAsync("/v1/counters/hits/increment", null, ("Idempotency-Key", "a"))).Expect(200).Headers[
-            "Idempotency-Record"
-        ];
-        (await service.Caller.PostAsync("/v1/idempotency/forget", $$"""{"records":["{{record}}"]}""")).Expect(204);
-
-        IReadOnlyList<JsonObject> lines = await LinesAsync(service, 2);
-
-        Assert.Equal(["/v1/counters/{name}/increment", "/v1/idempotency/forget"], lines.Select(line => (string)line["Route"]!));
-        Assert.DoesNotContain(record, string.Join('\n', service.Process.AuditTail()), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Reads_leave_a_line_if_that_is_wanted()
-    {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("AuditReads=true");
+        await using InProcessService service = await InProcessService.StartAsync("AuditReads=true");
         string lease = (await service.Caller.PostAsync("/v1/locks/report/acquire")).Text("leaseId");
         (await service.Caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);
@@ -94,12 +79,12 @@ public sealed class AuditTests
             ["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}"],
             lines.Select(line => (string)line["Route"]!)
         );
-        Assert.DoesNotContain(lease[..20], string.Join('\n', service.Process.AuditTail()), StringComparison.Ordinal);
+        Assert.DoesNotContain(lease[..20], string.Join('\n', service.AuditTail()), StringComparison.Ordinal);
     }
 
-    private static async Task<IReadOnlyList<JsonObject>> LinesAsync(ServiceAlone service, int count)
+    private static async Task<IReadOnlyList<JsonObject>> LinesAsync(TestService service, int count)
     {
-        await Eventually.TrueAsync("all is told", () => service.Process.AuditedRequests().Count >= count);
-        return service.Process.AuditedRequests();
+        await Eventually.TrueAsync("all requests are in the audit log", () => service.AuditedRequests().Count >= count);
+        return service.AuditedRequests();
     }
 }

@@ -7,76 +7,76 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>Nobody waits for the audit, and what is missing in it is told.</summary>
+/// <summary>Writing the audit log never blocks a request, and dropped lines are reported.</summary>
 public sealed partial class AuditTrailTests
 {
     [Fact]
-    public async Task Changes_are_the_last_lines_to_be_dropped_and_what_is_dropped_is_counted()
+    public async Task Changes_are_dropped_last_and_dropped_lines_are_counted()
     {
         using var output = new StuckStream();
-        await using var trail = new AuditTrail(output, new object(), TimeProvider.System);
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
         byte[] line = Encoding.ASCII.GetBytes(new string('x', 1023) + "\n");
-        trail.Add(AuditSort.Change, line);
+        trail.Add(AuditCategory.Change, line);
         await Eventually.TrueAsync("the output is stuck", () => output.IsReached);
         byte[] refusal = Encoding.ASCII.GetBytes(new string('r', 1023) + "\n");
         for (int i = 0; i < (AuditTrail.MaxOtherBytes / line.Length) + 5; i++)
         {
-            trail.Add(AuditSort.Refusal, refusal);
+            trail.Add(AuditCategory.Rejection, refusal);
         }
 
         for (int i = 0; i < (AuditTrail.MaxChangeBytes / line.Length) + 7; i++)
         {
-            trail.Add(AuditSort.Change, line);
+            trail.Add(AuditCategory.Change, line);
         }
 
-        trail.Add(AuditSort.Read, refusal);
+        trail.Add(AuditCategory.Read, refusal);
         output.GoOn();
 
-        await Eventually.TrueAsync("it is told", () =>
-            output.Text.Contains("7 changes and 6 other requests are missing", StringComparison.Ordinal)
+        await Eventually.TrueAsync("the dropped lines are reported", () =>
+            output.Text.Contains("7 changes and 6 other requests were dropped", StringComparison.Ordinal)
         );
         Assert.Equal(1 + (AuditTrail.MaxChangeBytes / line.Length), output.Text.Split('\n').Count(text => text.StartsWith('x')));
     }
 
     [Fact]
-    public async Task Of_very_many_refusals_some_are_told_and_the_others_counted()
+    public async Task Flood_of_rejections_is_rate_limited_and_the_rest_is_counted()
     {
         using var output = new Output();
         var clock = new ManualClock();
-        await using var trail = new AuditTrail(output, new object(), clock);
+        await using var trail = new AuditTrail(output.Write, new object(), clock);
 
-        Assert.Equal(AuditTrail.MaxRefusalsOfOne, Enumerable.Range(0, 1_000).Count(_ => trail.TryTellRefusal("noisy")));
+        Assert.Equal(AuditTrail.MaxRejectionsPerClient, Enumerable.Range(0, 1_000).Count(_ => trail.TryCountRejection("noisy")));
         Assert.Equal(
-            AuditTrail.MaxRefusals - AuditTrail.MaxRefusalsOfOne,
-            Enumerable.Range(0, 1_000).Count(i => trail.TryTellRefusal($"{i}"))
+            AuditTrail.MaxRejections - AuditTrail.MaxRejectionsPerClient,
+            Enumerable.Range(0, 1_000).Count(i => trail.TryCountRejection($"{i}"))
         );
 
         clock.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(trail.TryTellRefusal("noisy"));
-        // On a slow machine it is told in several parts.
+        Assert.True(trail.TryCountRejection("noisy"));
+        // On a slow machine the count is split across several lines.
         await Eventually.TrueAsync("all are counted", () =>
             Missing().Matches(output.Text).Sum(match => int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)) == 1_900
         );
     }
 
     [Fact]
-    public async Task The_trail_goes_on_after_a_write_has_failed_and_loses_nothing()
+    public async Task Failed_write_is_retried_without_losing_lines()
     {
         using var output = new FullDisk();
-        await using var trail = new AuditTrail(output, new object(), TimeProvider.System);
+        await using var trail = new AuditTrail(output.Write, new object(), TimeProvider.System);
 
-        trail.Add(AuditSort.Change, "first\n"u8);
+        trail.Add(AuditCategory.Change, "first\n"u8);
         await Eventually.TrueAsync("a write has failed", () => output.Failures > 0);
-        trail.Add(AuditSort.Change, "second\n"u8);
+        trail.Add(AuditCategory.Change, "second\n"u8);
 
-        await Eventually.TrueAsync("all is written", () => output.Text.EndsWith("second\n", StringComparison.Ordinal));
+        await Eventually.TrueAsync("all lines are written", () => output.Text.EndsWith("second\n", StringComparison.Ordinal));
         Assert.Equal(["fir", "first", "second", ""], output.Text.Split('\n'));
     }
 
-    [GeneratedRegex("0 changes and ([0-9]+) other requests are missing")]
+    [GeneratedRegex("0 changes and ([0-9]+) other requests were dropped")]
     private static partial Regex Missing();
 
-    /// <summary>An output that has room for half a line, and for everything once that was refused.</summary>
+    /// <summary>An output that fails once after writing half a line, and then works.</summary>
     private sealed class FullDisk : Output
     {
         internal int Failures { get; private set; }
@@ -94,7 +94,7 @@ public sealed partial class AuditTrailTests
         }
     }
 
-    /// <summary>An output that takes nothing at first.</summary>
+    /// <summary>An output that blocks until it is opened.</summary>
     private sealed class StuckStream : Output
     {
         private readonly ManualResetEventSlim _open = new();
@@ -117,7 +117,7 @@ public sealed partial class AuditTrailTests
         }
     }
 
-    /// <summary>An output that tells what was written.</summary>
+    /// <summary>An output that records what was written.</summary>
     private class Output : MemoryStream
     {
         private readonly Lock _gate = new();

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>A web page that somebody visits cannot use the service that his browser can reach.</summary>
+/// <summary>A web page on another site cannot use the service through a visitor's browser.</summary>
 [Collection(SharedService.Name)]
 public sealed class BrowserGuardTests(ServiceFixture fixture)
 {
@@ -26,7 +26,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [InlineData("notlocalhost")]
     [InlineData("10.1.2.3:80")]
     [InlineData("[fe80::1]")]
-    public async Task A_request_by_a_name_that_a_web_page_can_have_is_refused_and_does_nothing(string host)
+    public async Task Request_with_an_unlisted_host_name_is_rejected_and_changes_nothing(string host)
     {
         Answer refused = await IncrementAsync(("Host", host));
 
@@ -42,7 +42,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [InlineData("127.0.0.1")]
     [InlineData("127.8.9.10:8080")]
     [InlineData("[::1]:8080")]
-    public async Task Names_that_lead_to_the_callers_own_machine_work(string host) => (await IncrementAsync(("Host", host))).Expect(200);
+    public async Task Loopback_host_names_are_accepted(string host) => (await IncrementAsync(("Host", host))).Expect(200);
 
     [Theory]
     [InlineData("Origin=https://evil.example")]
@@ -51,7 +51,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [InlineData("Sec-Fetch-Site=cross-site")]
     [InlineData("Sec-Fetch-Site=same-site")]
     [InlineData("Origin=https://evil.example", "Sec-Fetch-Site=cross-site")]
-    public async Task A_page_of_another_site_is_refused_before_anything_is_read_or_done(params string[] headers)
+    public async Task Cross_origin_request_is_rejected_before_it_reads_or_changes_anything(params string[] headers)
     {
         (string, string)[] sent = [.. headers.Select(header => header.Split('=')).Select(pair => (pair[0], pair[1]))];
 
@@ -63,7 +63,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_page_of_another_site_gets_neither_a_socket_nor_the_tools_of_agents()
+    public async Task Cross_origin_request_cannot_use_the_WebSocket_or_MCP()
     {
         (string, string) foreign = ("Origin", "https://evil.example");
 
@@ -80,7 +80,7 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Pages_of_the_service_itself_and_the_address_bar_work()
+    public async Task Same_origin_requests_and_direct_navigation_are_accepted()
     {
         (await IncrementAsync(("Origin", Own))).Expect(200);
         (await IncrementAsync(("Origin", "https://behind.a.proxy"), ("Sec-Fetch-Site", "same-origin"))).Expect(200);
@@ -91,11 +91,11 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     [InlineData("/v1/locks", 200)]
     [InlineData("/v1/locks/-/-", 404)]
     [InlineData("/console", 200)]
-    public async Task No_page_of_another_site_loads_an_answer_as_its_own(string path, int status) =>
+    public async Task Responses_cannot_be_embedded_by_other_origins(string path, int status) =>
         Assert.Equal("same-origin", (await fixture.Caller.GetAsync(path)).Expect(status).Headers["Cross-Origin-Resource-Policy"]);
 
     [Fact]
-    public async Task No_page_shows_ours_in_a_frame()
+    public async Task Pages_cannot_be_framed()
     {
         Answer page = await fixture.Caller.GetAsync("/swagger/index.html", ("Sec-Fetch-Site", "cross-site"));
 
@@ -107,18 +107,17 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
         fixture.Caller.PostAsync($"{_counter}/increment", null, headers);
 }
 
-/// <summary>What an operator allows.</summary>
+/// <summary>The AllowedHosts and AllowedOrigins settings.</summary>
 public sealed class AllowedCallerTests : IAsyncLifetime
 {
     private const string Site = "https://tools.example.com";
 
-    private ServiceProcess _service = null!;
+    private InProcessService _service = null!;
 
     private Caller Caller => new(_service.Http);
 
     public async Task InitializeAsync() =>
-        _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+        _service = await InProcessService.StartOnAsync(
             "127.0.0.1:1",
             "--LockService:Anonymous=true",
             "--LockService:AllowedHosts=locks.example.com,*.corp.example",
@@ -136,11 +135,11 @@ public sealed class AllowedCallerTests : IAsyncLifetime
     [InlineData("localhost", 200)]
     [InlineData("10.1.2.3:80", 200)]
     [InlineData("[fe80::1]", 200)]
-    public async Task Where_others_reach_the_service_they_call_it_by_its_address_or_a_name_that_is_listed(string host, int status) =>
+    public async Task Reachable_service_accepts_IP_addresses_and_listed_host_names(string host, int status) =>
         (await Caller.GetAsync("/v1/status", ("Host", host))).Expect(status);
 
     [Fact]
-    public async Task Pages_of_a_listed_site_may_ask_and_read_the_answer()
+    public async Task Listed_origin_can_send_requests_and_read_responses()
     {
         Answer preflight = await Caller.SendAsync(
             HttpMethod.Options,
@@ -163,7 +162,7 @@ public sealed class AllowedCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pages_of_other_sites_may_not()
+    public async Task Unlisted_origin_is_rejected()
     {
         (string, string) origin = ("Origin", "https://tools.example.com.evil.example");
 

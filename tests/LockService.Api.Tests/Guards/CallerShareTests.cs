@@ -5,24 +5,25 @@ using System.Security.Claims;
 using System.Text;
 using LockService.Api.Guards;
 using LockService.Api.Problems;
-using LockService.Recipes;
+using LockService.Api.Tests.Hosting;
 using LockService.Testing;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>One caller at his limit leaves the others unaffected.</summary>
+/// <summary>A client at its quota does not affect other clients.</summary>
 public sealed class CallerShareTests
 {
     private static readonly (string, string) s_alice = ("X-Forwarded-For", "192.0.2.1");
     private static readonly (string, string) s_bob = ("X-Forwarded-For", "192.0.2.2");
 
     [Fact]
-    public async Task Who_has_his_share_of_waiting_requests_gets_no_more_and_others_do()
+    public async Task Quota_of_waiting_requests_limits_only_that_client()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        await using InProcessService service = await InProcessService.StartAsync(
             "MaxWaiters=30",
             "PrincipalSharePercent=10",
             "TrustedProxies=127.0.0.1"
@@ -35,7 +36,7 @@ public sealed class CallerShareTests
         Answer refused = await AcquireAsync(caller, s_alice, 600_000);
 
         refused.ExpectProblem(429, "quota-exceeded");
-        Assert.Equal((3, 3, "requests that may wait"), (refused.Number("used"), refused.Number("limit"), refused.Text("what")));
+        Assert.Equal((3, 3, "waiting requests"), (refused.Number("used"), refused.Number("limit"), refused.Text("what")));
         Assert.True(refused.Headers.ContainsKey("Retry-After"));
         (await caller.GetAsync("/v1/locks/a", s_alice)).Expect(200);
         (await AcquireAsync(caller, s_bob, 1)).ExpectProblem(409, "lock-held");
@@ -45,25 +46,25 @@ public sealed class CallerShareTests
     }
 
     [Fact]
-    public async Task Who_follows_as_many_events_as_he_may_gets_locks_all_the_same()
+    public async Task Client_at_its_event_stream_quota_can_still_acquire_locks()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        await using InProcessService service = await InProcessService.StartAsync(
             "MaxWaiters=10",
             "PrincipalSharePercent=10",
             "TrustedProxies=127.0.0.1"
         );
-        using EventReader events = await EventReader.OpenAsync(service.Process.Http, "/v1/leases/broken", s_alice);
+        using EventReader events = await EventReader.OpenAsync(service.Http, "/v1/leases/revoked", s_alice);
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
-        (await service.Caller.GetAsync("/v1/leases/broken", s_alice)).ExpectProblem(429, "quota-exceeded");
+        (await service.Caller.GetAsync("/v1/leases/revoked", s_alice)).ExpectProblem(429, "quota-exceeded");
         (await AcquireAsync(service.Caller, s_alice, 0)).Expect(200);
     }
 
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task Who_has_his_share_of_connections_gets_no_more_until_he_closes_one()
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Client_at_its_connection_quota_is_rejected_until_it_closes_a_connection()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        await using InProcessService service = await InProcessService.StartAsync(
             "MaxConnections=50",
             "PrincipalSharePercent=10",
             "TrustedProxies=127.0.0.1"
@@ -72,25 +73,25 @@ public sealed class CallerShareTests
         for (int i = 0; i < 5; i++)
         {
             open.Add(new TcpClient());
-            Assert.StartsWith("HTTP/1.1 200", await AskAsync(open[i], service.Process.Address, s_alice), StringComparison.Ordinal);
+            Assert.StartsWith("HTTP/1.1 200", await AskAsync(open[i], service.Address, s_alice), StringComparison.Ordinal);
         }
 
         using var sixth = new TcpClient();
-        string refused = await AskAsync(sixth, service.Process.Address, s_alice);
+        string refused = await AskAsync(sixth, service.Address, s_alice);
 
         Assert.StartsWith("HTTP/1.1 429", refused, StringComparison.Ordinal);
         Assert.Contains("Connection: close", refused, StringComparison.Ordinal);
         (await service.Caller.GetAsync("/v1/status", s_bob)).Expect(200);
         open.ForEach(client => client.Dispose());
-        await Eventually.TrueAsync("there is room again", async () =>
+        await Eventually.TrueAsync("a new connection is accepted", async () =>
             (await service.Caller.GetAsync("/v1/status", s_alice)).Status == HttpStatusCode.OK
         );
     }
 
     [Fact]
-    public async Task Who_makes_counters_by_the_hundred_leaves_room_for_those_of_others()
+    public async Task Client_that_creates_many_counters_leaves_capacity_for_others()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        await using InProcessService service = await InProcessService.StartAsync(
             "EmbeddedMaxMegabytes=4",
             "TrustedProxies=127.0.0.1",
             "PrincipalSharePercent=50"
@@ -105,17 +106,21 @@ public sealed class CallerShareTests
         } while (answer.Status == System.Net.HttpStatusCode.OK);
 
         answer.ExpectProblem(429, "quota-exceeded");
-        Assert.Equal("stored bytes of one caller", answer.Text("what"));
+        Assert.Equal(
+            ("names of counters of one principal", "LockService:PrincipalSharePercent"),
+            (answer.Text("what"), answer.Text("setting"))
+        );
+        Assert.Contains("LockService:EmbeddedMaxMegabytes", answer.Text("detail"), StringComparison.Ordinal);
         (await service.Caller.PostAsync("/v1/counters/c1/increment", null, s_alice)).Expect(200);
         (await service.Caller.PostAsync("/v1/counters/bobs/increment", null, s_bob)).Expect(200);
         (await service.Caller.PostAsync("/v1/locks/bobs/acquire", null, s_bob)).Expect(200);
     }
 
     [Fact]
-    public async Task A_principal_has_half_by_default_wherever_he_calls_from()
+    public async Task Principal_gets_half_by_default_across_all_its_addresses()
     {
         var hold = new TaskCompletionSource();
-        CallerShares shares = NewShares(new GuardOptions(), _ => hold.Task);
+        CallerShares shares = NewShares([], _ => hold.Task);
         Task[] first = [.. Enumerable.Range(0, 2).Select(_ => shares.InvokeAsync(NewRequest("alice")))];
 
         ProblemException refused = await Assert.ThrowsAsync<ProblemException>(() => shares.InvokeAsync(NewRequest("alice")));
@@ -129,9 +134,9 @@ public sealed class CallerShareTests
     }
 
     [Fact]
-    public void Requests_beyond_those_of_a_second_are_refused_to_that_caller_alone()
+    public void Request_rate_limit_affects_only_that_client()
     {
-        CallerShares shares = NewShares(new GuardOptions { RequestsPerSecond = 5 }, _ => Task.CompletedTask);
+        CallerShares shares = NewShares(["RequestsPerSecond=5"], _ => Task.CompletedTask);
 
         Assert.Throws<ProblemException>(() => Enumerable.Range(0, 10_000).ToList().ForEach(_ => shares.InvokeAsync(NewRequest("alice"))));
 
@@ -139,11 +144,11 @@ public sealed class CallerShareTests
     }
 
     [Fact]
-    public async Task Everything_but_probes_counts_among_the_requests_of_a_second_also_what_is_refused()
+    public async Task Request_rate_counts_rejected_requests_but_not_probes()
     {
         string principals = Path.GetTempFileName();
         await File.WriteAllTextAsync(principals, """{"principals":[]}""");
-        await using ServiceAlone service = await ServiceAlone.StartAsync("RequestsPerSecond=1", $"KeyFile={principals}");
+        await using InProcessService service = await InProcessService.StartAsync("RequestsPerSecond=1", $"KeyFile={principals}");
         (string Method, string Path)[] limited =
         [
             ("POST", "/mcp"),
@@ -171,20 +176,14 @@ public sealed class CallerShareTests
                 .Select(async _ => (await caller.SendAsync(new HttpMethod(method), path, null, ("Authorization", "Bearer wrong"))).Status)
         );
 
-    private static CallerShares NewShares(GuardOptions guards, RequestDelegate next) =>
-        new(
+    private static CallerShares NewShares(string[] settings, RequestDelegate next) =>
+        ActivatorUtilities.CreateInstance<CallerShares>(
+            TestSettings.Load(TestSettings.Arguments(["MaxWaiters=4", .. settings])),
             next,
-            new CurrentSettings(
-                new ApiOptions
-                {
-                    Guards = guards,
-                    Coordination = new CoordinationOptions { MaxWaiters = 4 },
-                }
-            ),
-            new UnreadAnswers(guards, TimeProvider.System, NullLogger<UnreadAnswers>.Instance)
+            new UnreadResponses(maxBytes: 32 << 20, TimeProvider.System, NullLogger<UnreadResponses>.Instance)
         );
 
-    /// <summary>A request that may wait.</summary>
+    /// <summary>Creates a request to an endpoint that may wait.</summary>
     private static DefaultHttpContext NewRequest(string? principal)
     {
         var context = new DefaultHttpContext
@@ -210,7 +209,7 @@ public sealed class CallerShareTests
         return Encoding.ASCII.GetString(
             answer,
             0,
-            await Eventually.CompletesAsync("there is an answer", stream.ReadAsync(answer).AsTask())
+            await Eventually.CompletesAsync("a response arrives", stream.ReadAsync(answer).AsTask())
         );
     }
 }

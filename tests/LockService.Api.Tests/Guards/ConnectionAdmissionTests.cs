@@ -11,14 +11,15 @@ using Xunit;
 
 namespace LockService.Api.Tests.Guards;
 
-/// <summary>Connections on which nothing is asked, or nobody says who they are.</summary>
+/// <summary>Limits on idle and unauthenticated connections.</summary>
 public sealed class ConnectionAdmissionTests
 {
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task Thousands_who_connect_and_say_nothing_keep_nobody_out()
+    [Trait("Category", "Integration")]
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Thousands_of_idle_connections_do_not_lock_out_clients()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxConnections=20");
+        await using StandaloneService service = await StandaloneService.StartAsync("MaxConnections=20");
         List<TcpClient> silent = [];
         for (int i = 0; i < 3000; i++)
         {
@@ -34,10 +35,11 @@ public sealed class ConnectionAdmissionTests
     }
 
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task Many_who_come_at_once_need_not_come_again_although_the_service_is_busy()
+    [Trait("Category", "Integration")]
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Burst_of_connections_is_accepted_even_if_the_service_is_busy()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
+        await using StandaloneService service = await StandaloneService.StartAsync();
         TcpClient[] clients = [.. Enumerable.Range(0, 1000).Select(_ => new TcpClient())];
 
         await service.Process.FreezeAsync();
@@ -48,16 +50,16 @@ public sealed class ConnectionAdmissionTests
     }
 
     [Fact]
-    public async Task A_connection_that_is_opened_ahead_of_its_use_serves_a_request_long_after()
+    public async Task Connection_opened_in_advance_serves_a_much_later_request()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
+        await using InProcessService service = await InProcessService.StartAsync();
         using var ahead = new TcpClient();
-        await ahead.ConnectAsync(service.Process.Address.Host, service.Process.Address.Port);
+        await ahead.ConnectAsync(service.Address.Host, service.Address.Port);
         using var slow = new TcpClient();
-        await slow.ConnectAsync(service.Process.Address.Host, service.Process.Address.Port);
+        await slow.ConnectAsync(service.Address.Host, service.Address.Port);
         await slow.GetStream().WriteAsync("GET /livez HTTP/1.1\r\nHost:"u8.ToArray());
 
-        await Eventually.CompletesAsync("the slow one is closed", EndAsync(slow), TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("the idle connection is closed", EndAsync(slow), TimeSpan.FromMinutes(2));
 
         await ahead.GetStream().WriteAsync("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
         using var answer = new StreamReader(ahead.GetStream());
@@ -65,7 +67,7 @@ public sealed class ConnectionAdmissionTests
     }
 
     [Fact]
-    public async Task A_connection_on_which_nothing_is_ever_asked_is_closed()
+    public async Task Connection_that_never_sends_a_request_is_closed()
     {
         var admission = new ConnectionAdmission(limit: 10, TimeProvider.System, NullLogger<ConnectionAdmission>.Instance);
         var silent = new SilentConnection("192.0.2.1");
@@ -84,14 +86,14 @@ public sealed class ConnectionAdmissionTests
     }
 
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task Requests_beyond_the_limit_of_connections_are_refused_and_probes_are_answered_and_leases_kept()
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Connection_limit_rejects_requests_but_not_probes_or_renewals()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxConnections=3");
+        await using InProcessService service = await InProcessService.StartAsync("MaxConnections=3");
         List<HttpClient> busy = [];
         for (int i = 0; i < 3; i++)
         {
-            busy.Add(new HttpClient { BaseAddress = service.Process.Address });
+            busy.Add(new HttpClient { BaseAddress = service.Address });
             (await new Caller(busy[i]).GetAsync("/v1/status")).Expect(200);
         }
 
@@ -106,13 +108,13 @@ public sealed class ConnectionAdmissionTests
         (await service.Caller.GetAsync("/livez")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);
         busy.ForEach(client => client.Dispose());
-        await Eventually.TrueAsync("there is room again", async () =>
+        await Eventually.TrueAsync("a new connection is accepted", async () =>
             (await service.Caller.GetAsync("/v1/status")).Status == HttpStatusCode.OK
         );
     }
 
     [Fact]
-    public async Task When_there_is_no_room_the_address_with_most_connections_loses_one()
+    public async Task Address_with_the_most_pending_connections_is_evicted_first()
     {
         var admission = new ConnectionAdmission(limit: 10, TimeProvider.System, NullLogger<ConnectionAdmission>.Instance);
         var few = new SilentConnection("192.0.2.1");
@@ -120,7 +122,7 @@ public sealed class ConnectionAdmissionTests
         SilentConnection[] all = [few, first, .. Enumerable.Range(0, 999).Select(_ => new SilentConnection("192.0.2.2"))];
         Task[] served = [.. all.Select(one => admission.ServeAsync(one, _ => Task.CompletedTask))];
 
-        await Eventually.CompletesAsync("the first one of the many is closed", first.Aborted.Task);
+        await Eventually.CompletesAsync("the oldest connection of the busiest address is closed", first.Aborted.Task);
 
         Assert.False(few.Aborted.Task.IsCompleted);
         Array.ForEach(all, one => one.End());
@@ -135,7 +137,7 @@ public sealed class ConnectionAdmissionTests
         }
         catch (IOException)
         {
-            // It was reset.
+            // The connection was reset.
         }
     }
 
@@ -161,7 +163,7 @@ public sealed class ConnectionAdmissionTests
 
         internal void End() => Output.Complete();
 
-        /// <summary>A second is over.</summary>
+        /// <summary>Simulates one tick of Kestrel's heartbeat.</summary>
         internal void Beat() => _beat();
 
         public void OnHeartbeat(Action<object> action, object state) => _beat += () => action(state);

@@ -3,7 +3,8 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>What collects the logs hangs, and takes nothing off the output of the service.</summary>
+/// <summary>The log collector hangs and stops reading the service's standard output.</summary>
+[Trait("Category", "Integration")]
 public sealed class BlockedOutputTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-output-");
@@ -11,9 +12,9 @@ public sealed class BlockedOutputTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task A_service_whose_logs_nobody_reads_serves_on()
+    public async Task Service_keeps_serving_while_its_log_output_is_blocked()
     {
-        // A pipe that is open at both ends and read at none.
+        // Redirect the output to a pipe that is never read.
         string[] unread = ["sh", "-c", """mkfifo "$0" && exec "$@" 1<>"$0" """, Path.Combine(_directory.FullName, "output")];
         await using ServiceProcess service = await ServiceProcess.StartAsync(
             ServiceProcess.BuiltAssembly,
@@ -35,6 +36,6 @@ public sealed class BlockedOutputTests : IDisposable
         }
 
         await service.TerminateAsync();
-        await Eventually.CompletesAsync("it ends when it is asked to", service.Exited, TimeSpan.FromMinutes(1));
+        await Eventually.CompletesAsync("the service exits on SIGTERM", service.Exited, TimeSpan.FromMinutes(1));
     }
 }

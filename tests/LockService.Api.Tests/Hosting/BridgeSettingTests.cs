@@ -1,15 +1,15 @@
 using LockService.Api.Hosting;
 using LockService.Recipes;
-using Microsoft.Extensions.Configuration;
 using Xunit;
+using static LockService.Api.Tests.Hosting.TestSettings;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>The setting that names the locks of other programs.</summary>
+/// <summary>The Bridges setting, which lists the locks shared with Curator and kazoo clients.</summary>
 public sealed class BridgeSettingTests
 {
     [Fact]
-    public void It_names_locks_and_what_the_others_use_and_where() =>
+    public void Entry_specifies_lock_names_recipe_and_znode_path() =>
         Assert.Equal(
             [new Bridge("shared-*", NativeRecipe.Kazoo, "/x/app/locks"), new Bridge("*", NativeRecipe.InterProcessMutex, "/x/m")],
             Read("shared-*=kazoo:/app/locks, *=interprocessmutex:/m")
@@ -22,18 +22,10 @@ public sealed class BridgeSettingTests
     [InlineData("a*b=kazoo:/app/locks")]
     [InlineData("a=kazoo:/app/locks/")]
     [InlineData("a=kazoo:/lockservice/locks")]
-    [InlineData("a=kazoo:/app/locks,")]
-    public void Anything_else_is_a_mistake_that_is_named(string text) =>
-        Assert.Contains("LockService:Bridges", Assert.Throws<StartupException>(() => Read(text)).Message, StringComparison.Ordinal);
+    [InlineData("a=kazoo:/app/locks,b")]
+    public void Invalid_entry_is_reported(string text) =>
+        Assert.Contains("LockService:Bridges", Assert.Single(ErrorsOf(Arguments($"Bridges={text}"))), StringComparison.Ordinal);
 
     private static IReadOnlyList<Bridge> Read(string text) =>
-        SettingsReader
-            .Read(
-                new ConfigurationBuilder()
-                    .AddInMemoryCollection(
-                        new Dictionary<string, string?> { ["LockService:ZooKeeper"] = "zk1:2181/x", ["LockService:Bridges"] = text }
-                    )
-                    .Build()
-            )
-            .Coordination.Bridges;
+        Load(Arguments("ZooKeeper=zk1:2181/x", $"Bridges={text}")).GetCoordinationOptions().Bridges;
 }

@@ -7,7 +7,8 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>What an operator is told before a start.</summary>
+/// <summary>The <c>check</c> command.</summary>
+[Trait("Category", "Integration")]
 public sealed class CheckCommandTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-check-").FullName;
@@ -15,7 +16,7 @@ public sealed class CheckCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task ZooKeeper_is_judged_against_the_settings_also_through_TLS_and_is_not_changed()
+    public async Task ZooKeeper_is_checked_against_the_settings_over_TLS_without_being_changed()
     {
         using var authority = new CertificateAuthority();
         using X509Certificate2 own = authority.IssueClient("service");
@@ -64,29 +65,33 @@ public sealed class CheckCommandTests : IDisposable
         Says(
             await CheckAsync([], $"ZooKeeper={server.ConnectString}/closed", "SessionTimeoutMs=60000"),
             1,
-            "error .* may not create nodes below /closed"
+            "error .* is not allowed to create znodes below /closed"
         );
 
         Assert.Equal(["closed", "zookeeper"], (await admin.GetChildrenAsync("/"))!.Names.Order());
     }
 
     [Fact]
-    public async Task A_ZooKeeper_that_is_not_there_is_an_error() =>
+    public async Task Unreachable_ZooKeeper_is_an_error() =>
         Says(
             await CheckAsync([], $"ZooKeeper=127.0.0.1:{FreePort.Next()}", "StoreDeadlineMs=100"),
             1,
             "error .* cannot be used",
-            "warning .* does not answer"
+            "warning .* does not respond"
         );
 
     [Fact]
-    public async Task Limits_of_the_process_that_are_too_low_are_risks_and_nothing_is_left_behind()
+    public async Task Low_process_limits_are_warnings_and_the_check_leaves_no_files()
     {
         Says(
-            await CheckAsync(["DOTNET_GCHeapHardLimit=0x10000000", "prlimit", "--nofile=1000"], $"DataDirectory={_directory}/data"),
+            await CheckAsync(
+                ["DOTNET_GCHeapHardLimit=0x10000000", "prlimit", "--nofile=1000"],
+                $"DataDirectory={_directory}/data",
+                "EmbeddedMaxMegabytes=384"
+            ),
             0,
             "warning .* may open 1000 files",
-            "warning .* heap of 256 MiB",
+            "warning .* heap limit is 256 MiB",
             ".* A write to the disk of .* takes"
         );
 
@@ -94,7 +99,15 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task All_that_would_prevent_the_start_is_told_at_once() =>
+    public async Task Default_size_of_the_embedded_store_follows_the_heap_limit() =>
+        Says(
+            await CheckAsync(["DOTNET_GCHeapHardLimit=0x10000000"], $"DataDirectory={_directory}/data"),
+            0,
+            "ok .* heap limit is 256 MiB, and the embedded store may use 85 MiB"
+        );
+
+    [Fact]
+    public async Task All_startup_errors_are_reported_together() =>
         Says(
             await CheckAsync(
                 ["ASPNETCORE_URLS=https://*:8443", $"Kestrel__Certificates__Default__Path={_directory}/none"],
@@ -105,13 +118,13 @@ public sealed class CheckCommandTests : IDisposable
             1,
             "error .* certificate .* cannot be used",
             "error .* cannot write to /sys/lockservice",
-            "warning .* may do everything"
+            "warning .* has full access"
         );
 
     [Theory]
     [InlineData(2, "ok ")]
     [InlineData(30, "warning ")]
-    public async Task A_slow_disk_is_a_risk(int milliseconds, string verdict)
+    public async Task Slow_disk_is_a_warning(int milliseconds, string verdict)
     {
         var clock = new ManualClock();
         using var output = new StringWriter();

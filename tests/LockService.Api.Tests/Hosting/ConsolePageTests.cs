@@ -2,7 +2,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>The console's files. What people do with it is tested in a browser.</summary>
+/// <summary>Serving the console's static files. Its behavior is tested in a browser.</summary>
 [Collection(SharedService.Name)]
 public sealed class ConsolePageTests(ServiceFixture fixture)
 {
@@ -25,7 +25,7 @@ public sealed class ConsolePageTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_opens_the_address_of_the_service_in_a_browser_sees_the_console()
+    public async Task Root_path_redirects_browsers_to_the_console()
     {
         Answer browser = await fixture.Caller.GetAsync("/", ("Accept", "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"));
 
@@ -34,19 +34,19 @@ public sealed class ConsolePageTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_page_that_shows_the_contract_fits_on_a_phone_and_begins_with_an_overview()
+    public async Task Swagger_UI_has_a_mobile_viewport_and_starts_with_an_overview()
     {
         string page = (await fixture.Caller.GetAsync("/swagger/index.html")).Expect(200).Body;
         string settings = (await fixture.Caller.GetAsync("/swagger/index.js")).Expect(200).Body;
         Answer document = (await fixture.Caller.GetAsync("/openapi.json")).Expect(200);
 
         Assert.Contains("name=\"viewport\"", page, StringComparison.Ordinal);
-        Assert.Contains("\"docExpansion\":\"none\"", settings, StringComparison.Ordinal);
+        Assert.Contains("\"docExpansion\":\"list\"", settings, StringComparison.Ordinal);
         Assert.Contains("\"filter\":\"\"", settings, StringComparison.Ordinal);
         Assert.Equal((await fixture.Caller.GetAsync("/v1/status")).Text("version"), (string)document.Json["info"]!["version"]!);
     }
 
     [Fact]
-    public async Task Other_files_are_not_there() =>
+    public async Task Unknown_file_returns_404() =>
         (await fixture.Caller.GetAsync("/console/appsettings.json")).ExpectProblem(404, "not-found");
 }

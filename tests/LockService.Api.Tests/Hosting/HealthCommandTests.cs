@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>What a container's health check runs.</summary>
+/// <summary>The <c>health</c> command, which container health checks run.</summary>
 public sealed class HealthCommandTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class HealthCommandTests
     }
 
     [Fact]
-    public async Task One_without_ZooKeeper_is_not_and_neither_is_one_that_has_ended()
+    public async Task Instance_that_has_no_ZooKeeper_or_has_stopped_is_unhealthy()
     {
         await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
 
@@ -45,7 +45,7 @@ public sealed class HealthCommandTests
         ServiceCommand ended = await ServiceCommand.RunAsync([], "health", $"--urls={service.Address}");
 
         Assert.Equal((1, 1), (alone.ExitCode, ended.ExitCode));
-        Assert.Contains("/readyz answers 503", alone.Errors, StringComparison.Ordinal);
-        Assert.Contains("/readyz does not answer", ended.Errors, StringComparison.Ordinal);
+        Assert.Contains("/readyz returned 503", alone.Errors, StringComparison.Ordinal);
+        Assert.Contains("/readyz does not respond", ended.Errors, StringComparison.Ordinal);
     }
 }

@@ -8,14 +8,14 @@ namespace LockService.Api.Tests.Hosting;
 public sealed partial class LogLinesTests
 {
     [Fact]
-    public void An_event_is_a_line_with_its_time_and_level() =>
+    public void Event_is_one_line_with_its_time_and_level() =>
         Assert.Equal(
             "2026-12-24T14:03:22.000Z warn  The lock 'report' was held by a, b\n",
             Written(hasColors: false, log => Held(log, "report", "a, b"))
         );
 
     [Fact]
-    public void In_a_terminal_names_stand_out() =>
+    public void Values_are_highlighted_in_a_terminal() =>
         Assert.Equal(
             "\e[90m14:03:22\e[0m \e[33mwarn \e[0m The lock '\e[36mreport\e[0m' was held by a, b\n",
             Written(hasColors: true, log => Held(log, "report", "a, b"))
@@ -24,13 +24,24 @@ public sealed partial class LogLinesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_callers_sent_begins_no_line_and_commands_no_terminal(bool hasColors)
+    public void Client_input_cannot_inject_lines_or_escape_sequences(bool hasColors)
     {
         string line = Written(hasColors, log => Held(log, "a\n14:03:23 error \e[2Jb", "c"));
 
         Assert.Single(line, '\n');
         Assert.DoesNotContain("\e[2J", line, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Line_break_in_an_exception_message_cannot_start_a_log_entry()
+    {
+        string text = Written(hasColors: false, log => Failed(log, new FormatException("a\n2026-12-24T14:03:23.000Z error forged")));
+
+        Assert.Single(text.Split('\n'), line => line.StartsWith("2026", StringComparison.Ordinal));
+    }
+
+    [LoggerMessage(2, LogLevel.Error, "The request failed")]
+    private static partial void Failed(ILogger log, Exception exception);
 
     private static string Written(bool hasColors, Action<ILogger> log)
     {

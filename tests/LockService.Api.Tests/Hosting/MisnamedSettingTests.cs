@@ -1,17 +1,18 @@
 using System.Text.RegularExpressions;
 using LockService.Api.Hosting;
-using LockService.Api.Tests.Guards;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;
-using static LockService.Api.Tests.Hosting.RefusedStart;
+using static LockService.Api.Tests.Hosting.TestSettings;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>No setting is passed over in silence because its name is wrong.</summary>
+/// <summary>A misspelled setting is never silently ignored.</summary>
 public sealed partial class MisnamedSettingTests
 {
-    /// <summary>What a cluster with Services called lockservice and lockservice-embedded tells every container, and what Docker's links do.</summary>
+    /// <summary>
+    /// The variables that Kubernetes injects for Services named lockservice and lockservice-embedded, and those of Docker links.
+    /// </summary>
     private static readonly string[] s_ofContainers =
     [
         "LOCKSERVICE_SERVICE_HOST=10.96.0.7",
@@ -30,7 +31,7 @@ public sealed partial class MisnamedSettingTests
     ];
 
     [Fact]
-    public async Task A_variable_that_nobody_reads_keeps_the_service_from_starting_and_the_line_has_the_right_name()
+    public void Unknown_variable_fails_startup_and_the_error_suggests_the_right_name()
     {
         (string Given, string? Meant)[] variables =
         [
@@ -45,16 +46,16 @@ public sealed partial class MisnamedSettingTests
             ("LOCKSERVICE_SEED", null),
         ];
 
-        string[] lines = await FailAsync([.. variables.Select(variable => $"{variable.Given}=1")]);
+        IReadOnlyList<string> lines = ErrorsOf([], [.. variables.Select(variable => $"{variable.Given}=1")]);
 
         Assert.Equal(
             variables
                 .Select(variable =>
-                    $"lockservice: {variable.Given}: there is no such setting. "
+                    $"{variable.Given}: there is no such setting. "
                     + (
                         variable.Meant is { } name
                             ? $"Did you mean LockService__{name}?"
-                            : "Remove it, or find the right one in docs/configuration.md."
+                            : "Remove it, or find the right one in docs/reference/settings.md."
                     )
                 )
                 .Order(StringComparer.Ordinal),
@@ -63,16 +64,11 @@ public sealed partial class MisnamedSettingTests
     }
 
     [Fact]
-    public async Task Variables_of_Kubernetes_and_Docker_do_not_keep_the_service_from_starting()
-    {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(s_ofContainers, []);
+    public void Variables_injected_by_Kubernetes_and_Docker_are_ignored() => Assert.Empty(ErrorsOf([], s_ofContainers));
 
-        Assert.False(service.Process.Exited.IsCompleted);
-    }
-
-    /// <summary>They may be in the same shell, and a command that <c>lockctl</c> runs may be the service.</summary>
+    /// <summary>The client's variables may be set in the same shell, or <c>lockctl</c> may start the service.</summary>
     [Fact]
-    public void Variables_of_the_clients_do_not_keep_the_service_from_starting()
+    public void Variables_of_the_clients_are_ignored()
     {
         string[] variables =
         [
@@ -83,11 +79,7 @@ public sealed partial class MisnamedSettingTests
         ];
 
         Assert.Contains("LOCKSERVICE_FENCING_TOKEN", variables);
-        SettingsReader.Read(
-            new ConfigurationBuilder()
-                .AddInMemoryCollection(variables.Distinct().Select(name => KeyValuePair.Create(name, (string?)"1")))
-                .Build()
-        );
+        Assert.Empty(ErrorsOf([], [.. variables.Select(name => $"{name}=1")]));
     }
 
     [Theory]
@@ -100,13 +92,11 @@ public sealed partial class MisnamedSettingTests
     [InlineData("ClockService:Url", null)]
     [InlineData("LockServiceUrl", null)]
     [InlineData("LOCKSERVICES_SERVICE_HOST", null)]
-    public void A_setting_of_a_file_is_refused_if_it_is_meant_for_the_service_and_nobody_reads_it(string name, string? expected)
+    public void Unknown_setting_in_a_file_is_rejected_if_it_is_meant_for_the_service(string name, string? expected)
     {
         IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new(name, "a")]).Build();
 
-        Exception? thrown = Record.Exception(() => SettingsReader.Read(configuration));
-
-        Assert.Equal(expected, thrown?.Message);
+        Assert.Equal(expected, UnknownSettings.InConfiguration(configuration).SingleOrDefault());
     }
 
     [Theory]
@@ -119,16 +109,12 @@ public sealed partial class MisnamedSettingTests
     )]
     [InlineData("--LockServce:Rot: there is no such setting. Did you mean --LockService:Root?", "--LockServce:Rot=/a")]
     [InlineData("--LockService:Root: its value is missing.", "--LockService:Root", "--Logging:LogLevel:Default=Debug")]
-    [InlineData("--port: there is no such setting. Remove it, or find the right one in docs/configuration.md.", "--port", "80")]
-    [InlineData("-h: there is no such setting. Remove it, or find the right one in docs/configuration.md.", "-h")]
-    [InlineData("start: there is no such setting. Remove it, or find the right one in docs/configuration.md.", "start")]
+    [InlineData("--port: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "--port", "80")]
+    [InlineData("-h: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "-h")]
+    [InlineData("start: there is no such setting. Remove it, or find the right one in docs/reference/settings.md.", "start")]
     [InlineData(null, "--urls", "http://127.0.0.1:0", "--LockService:Root=/a=b", "--OTEL_SERVICE_NAME=locks")]
-    public void An_argument_that_the_framework_would_pass_over_is_refused(string? expected, params string[] arguments)
-    {
-        Exception? thrown = Record.Exception(() => SettingsReader.Read(new ConfigurationBuilder().Build(), arguments));
-
-        Assert.Equal(expected, thrown?.Message);
-    }
+    public void Argument_that_the_framework_would_ignore_is_rejected(string? expected, params string[] arguments) =>
+        Assert.Equal(expected, UnknownSettings.InCommandLine(arguments).SingleOrDefault());
 
     [GeneratedRegex(@"\bLOCKSERVICE_[A-Z_]+")]
     private static partial Regex Variable();

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using LockService.Api.Hosting;
-using LockService.Recipes;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
@@ -10,7 +9,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>What the operator is told of a ZooKeeper that can lose locks.</summary>
+/// <summary>The warning about ZooKeeper versions that can lose acknowledged writes.</summary>
 public sealed class OldZooKeeperWarningTests
 {
     [Theory]
@@ -20,16 +19,12 @@ public sealed class OldZooKeeperWarningTests
     [InlineData("Zookeeper version: 3.10.0, built on 2027-01-01 00:00 UTC\n", null)]
     [InlineData("srvr is not executed because it is not in the whitelist.\n", null)]
     [InlineData("", null)]
-    public async Task A_server_before_3_9_4_is_named_with_its_version(string answer, string? warned)
+    public async Task Server_before_3_9_4_is_reported_with_its_version(string answer, string? warned)
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
         var log = new RecordingLogger<OldZooKeeperWarning>();
-        var options = new ApiOptions
-        {
-            Coordination = new CoordinationOptions { ZooKeeper = ConnectString.Parse($"{server.LocalEndpoint}") },
-        };
-        using var warning = new OldZooKeeperWarning(options, TimeProvider.System, log);
+        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, TimeProvider.System, log);
 
         await warning.StartAsync(CancellationToken.None);
         using (TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync()))
@@ -40,7 +35,7 @@ public sealed class OldZooKeeperWarningTests
             await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer));
         }
 
-        await Eventually.CompletesAsync("the answer is read", warning.ExecuteTask!);
+        await Eventually.CompletesAsync("the response is read", warning.ExecuteTask!);
         Assert.Equal(warned is null ? [] : [LogLevel.Warning], log.Lines.Select(line => line.Level));
         Assert.All(log.Lines, line => Assert.Contains($"{server.LocalEndpoint} is version {warned}.", line.Text, StringComparison.Ordinal));
     }

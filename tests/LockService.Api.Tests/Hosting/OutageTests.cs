@@ -4,18 +4,18 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>While ZooKeeper is away the service lives, answers soon, and recovers by itself.</summary>
-public sealed class OutageTests() : ClusterTests(1, "--LockService:StoreDeadlineMs=500")
+/// <summary>During a ZooKeeper outage the service stays alive, fails fast, and recovers by itself.</summary>
+public sealed class OutageTests() : InProcessClusterTests(1, "--LockService:StoreDeadlineMs=500")
 {
     [Fact]
-    public async Task Requests_are_refused_as_not_done_and_served_again_afterwards()
+    public async Task Requests_fail_with_503_during_an_outage_and_succeed_afterwards()
     {
         await Cluster.ZooKeeper.StopAsync();
-        await Eventually.TrueAsync("it is not ready", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
+        await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
 
         Answer refused = await Caller.PostAsync("/v1/locks/a/acquire");
         refused.ExpectProblem(503, "store-unavailable");
-        Assert.EndsWith(" Nothing was done.", (string)refused.Json["detail"]!, StringComparison.Ordinal);
+        Assert.EndsWith(" The request was not applied.", (string)refused.Json["detail"]!, StringComparison.Ordinal);
         Assert.Equal("1", refused.Headers["Retry-After"]);
         (await Caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
         (await Caller.GetAsync("/livez")).Expect(200);
@@ -28,13 +28,10 @@ public sealed class OutageTests() : ClusterTests(1, "--LockService:StoreDeadline
     }
 
     [Fact]
-    public async Task S14_It_starts_without_ZooKeeper_and_makes_its_chroot_when_that_is_there()
+    public async Task Service_starts_without_ZooKeeper_and_creates_its_chroot_once_connected()
     {
         await Cluster.ZooKeeper.StopAsync();
-        await using ServiceProcess early = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
-            $"{Cluster.ZooKeeper.ConnectString}/not/there"
-        );
+        await using InProcessService early = await InProcessService.StartOnAsync($"{Cluster.ZooKeeper.ConnectString}/not/there");
         var caller = new Caller(early.Http);
         (await caller.GetAsync("/livez")).Expect(200);
         (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
@@ -58,7 +55,9 @@ public sealed class OutageTests() : ClusterTests(1, "--LockService:StoreDeadline
         Assert.Equal(Cluster.ZooKeeper.ConnectString, (string)zooKeeper["ensemble"]![0]!);
     }
 
-    /// <summary>A ZooKeeper that has just started may need longer than the deadline for its first answers: then another lock is tried.</summary>
+    /// <summary>
+    /// Waits until a lock can be acquired. A newly started ZooKeeper may miss the deadline at first, so each attempt uses a new lock.
+    /// </summary>
     private static Task ServesAsync(Caller caller)
     {
         int tried = 0;

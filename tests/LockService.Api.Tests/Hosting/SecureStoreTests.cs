@@ -6,7 +6,8 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>The service in front of a ZooKeeper that wants TLS, a certificate, and a user who may write below its chroot.</summary>
+/// <summary>The service with a ZooKeeper that requires TLS, a client certificate, and a user with write access to the chroot.</summary>
+[Trait("Category", "Integration")]
 public sealed class SecureStoreTests : IAsyncLifetime
 {
     private const string Password = "correct-horse";
@@ -47,9 +48,9 @@ public sealed class SecureStoreTests : IAsyncLifetime
     [Theory]
     [InlineData("Digest", "/digest")]
     [InlineData("Sasl", "/sasl")]
-    public async Task It_grants_locks_over_TLS_as_a_user_with_a_password_from_a_file(string scheme, string chroot)
+    public async Task Service_grants_locks_over_TLS_with_a_password_from_a_file(string scheme, string chroot)
     {
-        await using ServiceProcess service = await StartAsync(
+        await using InProcessService service = await StartAsync(
             chroot,
             $"--LockService:ZooKeeper{scheme}User=locks",
             $"--LockService:ZooKeeper{scheme}PasswordFile={PathOf("password")}"
@@ -60,7 +61,7 @@ public sealed class SecureStoreTests : IAsyncLifetime
 
         Assert.True(_front.Established > 0);
         await using var nobody = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_zookeeper.ConnectString) });
-        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() =>
+        RequestRejectedException refused = await Assert.ThrowsAsync<RequestRejectedException>(() =>
             nobody.GetChildrenAsync($"{chroot}/lockservice/locks/l")
         );
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
@@ -68,26 +69,28 @@ public sealed class SecureStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_is_not_ready_with_a_wrong_password_and_says_why()
+    public async Task Wrong_password_fails_readiness_and_the_cause_is_reported()
     {
-        await using ServiceProcess service = await StartAsync(
+        await using InProcessService service = await StartAsync(
             "/sasl",
             "--LockService:ZooKeeperSaslUser=locks",
             $"--LockService:ZooKeeperSaslPasswordFile={PathOf("wrong")}"
         );
 
-        await Eventually.TrueAsync("it says why", () => service.LogTail().Contains("was refused (AuthFailed)", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the cause is logged", () =>
+            service.LogTail().Contains("was rejected (AuthFailed)", StringComparison.Ordinal)
+        );
 
         (await new Caller(service.Http).GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
         Assert.DoesNotContain("wrong-horse", service.LogTail(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_does_not_trust_a_ZooKeeper_with_the_name_of_another()
+    public async Task Server_certificate_with_another_name_is_rejected()
     {
-        await using ServiceProcess service = await StartAsync("", "--LockService:ZooKeeperCertificateName=elsewhere.example");
+        await using InProcessService service = await StartAsync("", "--LockService:ZooKeeperCertificateName=elsewhere.example");
 
-        await Eventually.TrueAsync("it says why", () =>
+        await Eventually.TrueAsync("the cause is logged", () =>
             service.LogTail().Contains("RemoteCertificateNameMismatch", StringComparison.Ordinal)
         );
 
@@ -96,9 +99,8 @@ public sealed class SecureStoreTests : IAsyncLifetime
 
     private string PathOf(string name) => Path.Combine(_directory, name);
 
-    private Task<ServiceProcess> StartAsync(string chroot, params string[] settings) =>
-        ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly,
+    private Task<InProcessService> StartAsync(string chroot, params string[] settings) =>
+        InProcessService.StartOnAsync(
             $"localhost:{_front.Port}{chroot}",
             [
                 "--LockService:StoreDeadlineMs=20000",

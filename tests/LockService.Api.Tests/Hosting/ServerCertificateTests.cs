@@ -12,7 +12,10 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>All ways in which Kestrel's settings name certificates. One that is replaced while callers use it is in <see cref="Access.ClientCertificateTests"/>.</summary>
+/// <summary>
+/// The ways to configure certificates in Kestrel's settings. <see cref="Access.ClientCertificateTests"/> covers rotation with open
+/// connections.
+/// </summary>
 public sealed class ServerCertificateTests : IDisposable
 {
     private const string Password = "open sesame";
@@ -29,7 +32,7 @@ public sealed class ServerCertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_address_shows_its_certificate_and_the_new_one_when_that_is_replaced()
+    public async Task Each_endpoint_serves_its_own_certificate_and_reloads_it()
     {
         (string own, string common) = Replace();
         await using WebApplication server = await StartAsync();
@@ -37,13 +40,13 @@ public sealed class ServerCertificateTests : IDisposable
 
         (own, common) = Replace();
 
-        await Eventually.TrueAsync("both are new", async () =>
+        await Eventually.TrueAsync("both certificates are reloaded", async () =>
             (await _authority.FindShownAsync(_own), await _authority.FindShownAsync(_common)) == (own, common)
         );
     }
 
     [Fact]
-    public async Task A_handshake_that_takes_long_as_when_all_clients_come_at_once_is_completed()
+    public async Task Slow_TLS_handshake_is_completed()
     {
         (_, string common) = Replace();
         await using WebApplication server = await StartAsync();
@@ -54,13 +57,13 @@ public sealed class ServerCertificateTests : IDisposable
         using TcpClient client = await listener.AcceptTcpClientAsync();
         using var onward = new TcpClient();
         await onward.ConnectAsync(_common.Host, _common.Port);
-        // The server's own patience of 10 s begins with the first byte.
+        // Kestrel's default handshake timeout of 10 s starts with the first byte.
         await onward.GetStream().WriteAsync(new byte[] { (byte)client.GetStream().ReadByte() });
         await Task.Delay(TimeSpan.FromSeconds(12), TimeProvider.System);
         _ = client.GetStream().CopyToAsync(onward.GetStream());
         _ = onward.GetStream().CopyToAsync(client.GetStream());
 
-        Assert.Equal(common, await Eventually.CompletesAsync("the certificate is shown", shown));
+        Assert.Equal(common, await Eventually.CompletesAsync("the certificate is served", shown));
     }
 
     /// <returns>The thumbprints of the new certificates.</returns>
@@ -85,7 +88,8 @@ public sealed class ServerCertificateTests : IDisposable
         builder.Configuration["Kestrel:Endpoints:Own:Url"] = _own.ToString();
         builder.Configuration["Kestrel:Endpoints:Own:Certificate:Path"] = PathOf("own.pfx");
         builder.Configuration["Kestrel:Endpoints:Own:Certificate:Password"] = Password;
-        builder.AddHttps(new AccessOptions());
+        builder.Services.AddSingleton<FileReloader>();
+        builder.AddHttps();
         WebApplication server = builder.Build();
         await server.StartAsync();
         return server;

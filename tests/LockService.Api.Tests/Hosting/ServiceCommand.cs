@@ -3,19 +3,14 @@ using LockService.Testing;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>A command of the service's program that has run to its end.</summary>
+/// <summary>The result of running one of the service's commands.</summary>
 internal sealed record ServiceCommand(int ExitCode, string Output, string Errors)
 {
-    /// <param name="environment">Variables of its environment, and then a command that runs it, if any.</param>
+    /// <param name="environment">Environment variables, optionally followed by a wrapper command.</param>
     /// <param name="arguments">The command and its arguments.</param>
     internal static async Task<ServiceCommand> RunAsync(IEnumerable<string> environment, params IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo("env", [.. environment, "dotnet", ServiceProcess.BuiltAssembly, .. arguments])
-        {
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        };
-        ServiceProcess.HideTestVariables(start);
+        ProcessStartInfo start = ChildProcess.StartInfo([.. environment, "dotnet", ServiceProcess.BuiltAssembly, .. arguments]);
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         string errors = await Eventually.CompletesAsync(

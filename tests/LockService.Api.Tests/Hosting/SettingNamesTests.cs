@@ -1,19 +1,17 @@
 using System.Text.RegularExpressions;
-using LockService.Api.Hosting;
 using LockService.Testing;
-using Microsoft.Extensions.Configuration;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>The files for deployment name the settings that the service has.</summary>
+/// <summary>The deployment files use only settings that exist.</summary>
 public sealed partial class SettingNamesTests
 {
     [Theory]
     [InlineData("deploy/compose.yaml")]
     [InlineData("deploy/lockservice.service")]
     [InlineData("Dockerfile")]
-    public void Files_for_deployment_name_the_store_and_use_settings_that_the_service_accepts(string path)
+    public void Deployment_files_choose_a_store_and_use_only_valid_settings(string path)
     {
         Dictionary<string, string?> settings = Assignment()
             .Matches(File.ReadAllText(Repository.File(path)))
@@ -22,14 +20,14 @@ public sealed partial class SettingNamesTests
         Assert.Contains("LockService:Store", settings);
         if (path == "Dockerfile")
         {
-            // Whoever runs the image names the servers, or another store.
+            // The image leaves the choice of store to the operator.
             settings.Add("LockService:ZooKeeper", "zk1:2181");
         }
 
-        SettingsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
+        Assert.Empty(TestSettings.ErrorsOf([.. settings.Select(setting => $"--{setting.Key}={setting.Value}")]));
     }
 
-    /// <summary>Not those in comments, which begin lines here.</summary>
+    /// <summary>Matches a setting that is not in a comment.</summary>
     [GeneratedRegex(@"^[^#\n]*\bLockService__(\w+)(?:=|: )""?([^""\s]+)", RegexOptions.Multiline)]
     private static partial Regex Assignment();
 }

@@ -1,21 +1,24 @@
+using System.ComponentModel.DataAnnotations;
+using System.Reflection;
 using System.Text.RegularExpressions;
 using LockService.Api.Access;
 using LockService.Api.Hosting;
 using LockService.Testing;
-using Microsoft.Extensions.Configuration;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>Names, defaults and ranges in the page of settings are written by the code that reads the settings. People write when to change each.</summary>
+/// <summary>
+/// The names, defaults and ranges on the settings page are generated from the options classes. The advice is written by hand.
+/// </summary>
 public sealed partial class SettingsPageTests
 {
     [Fact]
-    public void The_page_is_made_of_the_code()
+    public void Settings_page_matches_the_options_classes()
     {
-        string file = Repository.File("docs/configuration.md");
+        string file = Repository.File("docs/reference/settings.md");
         string page = File.ReadAllText(file);
-        Dictionary<string, SettingRule> rules = SettingsReader.Describe().Select(WithText).ToDictionary(rule => rule.Name);
+        Dictionary<string, SettingRule> rules = SettingsSetup.Properties.Select(Describe).ToDictionary(rule => rule.Name);
         Assert.Equal(
             rules.Keys.Order(StringComparer.Ordinal),
             Row().Matches(page).Select(row => row.Groups["name"].Value).Order(StringComparer.Ordinal)
@@ -29,44 +32,60 @@ public sealed partial class SettingsPageTests
 
         Assert.True(
             File.ReadAllText(file) == made,
-            "docs/configuration.md is stale: run this test with UPDATE_SETTINGS=1 in the environment and commit the file."
+            "docs/reference/settings.md is stale: run this test with UPDATE_SETTINGS=1 in the environment and commit the file."
         );
     }
 
-    /// <summary>The image sets a directory, whichever store it is told to use.</summary>
+    /// <summary>The image always sets a data directory, even if ZooKeeper is used.</summary>
     [Fact]
-    public void A_setting_that_is_not_needed_is_still_known() =>
+    public void Setting_for_another_store_is_accepted() =>
         Assert.Null(
-            SettingsReader
-                .Read(new ConfigurationManager { ["LockService:Store"] = "memory", ["LockService:DataDirectory"] = "/data" })
-                .Node!.Directory
+            TestSettings
+                .Load(TestSettings.Arguments("Store=memory", "DataDirectory=/data"))
+                .GetOptions<StoreOptions>()
+                .ToEmbeddedStoreOptions()!
+                .Directory
         );
 
     private static string Write(SettingRule rule, string when) =>
         $"| `LockService:{rule.Name}`<br>`LockService__{rule.Name}` | {rule.Default ?? "none"} | {rule.Range} | {when} |";
 
-    /// <summary>The reader tells numbers and switches. Other defaults are what it makes of no settings.</summary>
-    private static SettingRule WithText(SettingRule rule)
+    /// <summary>Reads the default from a new options object and the range from the property's attribute or type.</summary>
+    private static SettingRule Describe(PropertyInfo property)
     {
-        ApiOptions defaults = SettingsReader.Read(new ConfigurationManager());
-        var tokens = new TokenOptions { Audience = "" };
+        object? value = property.GetValue(Activator.CreateInstance(property.DeclaringType!));
+        Type type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        SettingRule rule = value switch
+        {
+            string text => new(property.Name, $"`{text}`", null),
+            bool isOn => new(property.Name, isOn ? "true" : "false", "true, false"),
+            _ => new(property.Name, value?.ToString(), type.IsEnum ? Words(Enum.GetNames(type)) : null),
+        };
+        if (property.GetCustomAttribute<RangeAttribute>() is { } range)
+        {
+            rule = rule with { Range = $"{range.Minimum} to {range.Maximum}" };
+        }
+
         return rule.Name switch
         {
-            "Root" => rule with { Default = $"`{defaults.Coordination.Root}`" },
-            "DataDirectory" => rule with { Default = $"`{Path.GetRelativePath(".", defaults.Node!.Directory!)}`" },
-            "TokenNameClaim" => rule with { Default = $"`{tokens.NameClaim}`" },
-            "TokenPermissionsClaim" => rule with { Default = $"`{tokens.PermissionsClaim}`" },
-            "Public" => rule with { Default = Words(defaults.Access.Public), Range = $"{Words(Enum.GetValues<PublicArea>())}, or `none`" },
-            "PrincipalSharePercent" => rule with { Default = $"{defaults.Coordination.CallerSharePercent}" },
-            "Store" => rule with { Default = "follows from `ZooKeeper`", Range = "`zookeeper`, `embedded`, `memory`" },
-            "LogFormat" => rule with { Default = "`text` in a terminal, else `json`", Range = "`text`, `json`" },
+            "DataDirectory" => rule with { Default = "`.data/embedded` in a checkout, else `./lockservice-data`" },
+            "EmbeddedMaxMegabytes" => rule with { Default = "a third of the available memory" },
+            "Public" => rule with
+            {
+                Default = Words(Setting.Split((string?)value)),
+                Range = $"{Words(Enum.GetNames<PublicArea>())}, or `none`",
+            },
+            "PrincipalSharePercent" => rule with { Default = $"{new QuotaOptions().SharePercent}" },
+            "Store" => rule with { Default = "follows from `ZooKeeper`" },
+            "LogFormat" => rule with { Default = "`text` in a terminal, else `json`" },
             _ => rule,
         };
     }
 
-    private static string Words(IEnumerable<PublicArea> areas) =>
-        string.Join(", ", areas.Order().Select(area => $"`{area}`".ToLowerInvariant()));
+    private static string Words(IEnumerable<string> words) => string.Join(", ", words.Select(word => $"`{word}`".ToLowerInvariant()));
 
     [GeneratedRegex(@"^\| `LockService:(?<name>\w+)`.*\| (?<when>[^|\n]+) \|$", RegexOptions.Multiline)]
     private static partial Regex Row();
+
+    private sealed record SettingRule(string Name, string? Default, string? Range);
 }

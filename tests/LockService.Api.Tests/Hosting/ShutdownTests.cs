@@ -5,25 +5,26 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>A service that is told to stop fails nobody's request and leaves nothing behind.</summary>
+/// <summary>A graceful shutdown fails no request in flight and leaves nothing behind in ZooKeeper.</summary>
+[Trait("Category", "Integration")]
 public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayMs=3000")
 {
     [Fact]
-    public async Task Readiness_fails_before_the_service_stops_to_answer()
+    public async Task Readiness_fails_before_the_service_stops_responding()
     {
         (await Caller.PostAsync("/v1/locks/held/acquire")).Expect(200);
-        // The first request of each kind compiles what serves it. On a busy machine that takes longer than an instance goes on.
+        // Warm up first: on a busy machine, JIT compilation for the first request of each kind can outlast the drain delay.
         await UseAsync("before");
         await Cluster.One.TerminateAsync();
 
-        await Eventually.TrueAsync("it is not ready", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
+        await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
         Answer ready = await Caller.GetAsync("/readyz");
         ready.ExpectProblem(503, "draining");
         Assert.Equal("1", ready.Headers["Retry-After"]);
         (await Caller.GetAsync("/healthz")).ExpectProblem(503, "draining");
         (await Caller.GetAsync("/livez")).Expect(200);
 
-        // Load balancers have not noticed yet. Whoever need not wait is served.
+        // During the drain delay, requests that do not have to wait are still served.
         Assert.Equal("close", (await UseAsync("after")).Headers["Connection"]);
         (await Caller.PostAsync("/v1/locks/held/acquire", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
         (await Caller.PostAsync("/v1/queues/after/dequeue", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
@@ -45,28 +46,28 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     }
 
     [Fact]
-    public async Task Waiters_are_sent_away_and_leave_nothing_behind()
+    public async Task Waiters_get_503_and_leave_no_znodes()
     {
         (await Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
         Task<Answer> waiting = Caller.PostAsync("/v1/locks/a/acquire", """{"waitMs":60000}""");
-        await Eventually.TrueAsync("one waits", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
+        await Eventually.TrueAsync("one client is waiting", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
 
         long start = TimeProvider.System.GetTimestamp();
         await Cluster.One.TerminateAsync();
-        Answer answer = await Eventually.CompletesAsync("the waiter is answered", waiting);
+        Answer answer = await Eventually.CompletesAsync("the waiter gets a response", waiting);
         int exit = await Eventually.CompletesAsync("the service ends", Cluster.One.Exited);
 
         answer.ExpectProblem(503, "draining");
         Assert.Equal(("1", 100), (answer.Headers["Retry-After"], answer.Number("retryAfterMs")));
         Assert.Equal(0, exit);
-        // Far less than the waiter asked for.
+        // Far less than the waiter's timeout.
         Assert.True(TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(30));
         await using Tree tree = await Tree.OpenAsync(Cluster.ZooKeeper.ConnectString);
         Assert.Single(await tree.ResourcesAsync(), path => path.StartsWith("/lockservice/locks/a/", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task It_ends_in_time_while_ZooKeeper_does_not_answer()
+    public async Task Shutdown_meets_its_deadline_while_ZooKeeper_is_unresponsive()
     {
         var zooKeeper = (ZooKeeperServer)Cluster.ZooKeeper;
         await zooKeeper.FreezeAsync();
@@ -79,12 +80,12 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     }
 
     [Fact]
-    public async Task It_ends_in_time_without_ZooKeeper_however_many_resources_it_has_watched()
+    public async Task Shutdown_without_ZooKeeper_meets_its_deadline_with_many_watches()
     {
         for (int i = 0; i < 50; i++)
         {
             (await Caller.PostAsync($"/v1/counters/c{i}/increment")).Expect(200);
-            // A watch stays for a minute after its caller has gone.
+            // A watch is kept for a minute after its request has ended.
             (await Caller.GetAsync($"/v1/counters/c{i}?atLeast=2&waitMs=100")).ExpectProblem(409, "counter-out-of-range");
         }
 
@@ -96,9 +97,9 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     }
 
     [Fact]
-    public async Task It_is_cut_short_when_neither_ZooKeeper_nor_the_collector_answers()
+    public async Task Shutdown_is_cut_short_if_ZooKeeper_and_the_collector_are_unresponsive()
     {
-        // The system takes connections for it, and nobody reads them.
+        // The kernel accepts connections for this listener, but nothing reads them.
         using var collector = new TcpListener(IPAddress.Loopback, 0);
         collector.Start();
         var zooKeeper = (ZooKeeperServer)Cluster.ZooKeeper;
@@ -119,11 +120,13 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
 
         Assert.Equal(0, await Eventually.CompletesAsync("the service ends", service.Exited));
         await zooKeeper.ThawAsync();
-        await Eventually.TrueAsync("it has told why", () => service.Log.Contains("The shutdown was cut short", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the cause is logged", () =>
+            service.Log.Contains("The shutdown was cut short", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
-    public async Task It_ends_in_good_order_although_it_has_never_reached_ZooKeeper()
+    public async Task Shutdown_is_clean_even_if_ZooKeeper_was_never_reached()
     {
         await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
 

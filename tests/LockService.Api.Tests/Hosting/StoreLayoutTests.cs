@@ -1,15 +1,15 @@
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
-using static LockService.Api.Tests.Hosting.RefusedStart;
+using static LockService.Api.Tests.Hosting.FailedStart;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>A service that is started on what another version has written says so, and ends.</summary>
+/// <summary>A service that finds the store layout of another version reports it and exits.</summary>
 public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task Instances_on_an_ensemble_with_the_nodes_of_another_version_end_with_one_line()
+    public async Task Ensemble_with_another_layout_version_stops_the_instances_with_one_error_line()
     {
         string servers = zooKeeper.Server.ConnectString + await zooKeeper.NewRootAsync();
         await PrepareAsync(servers);
@@ -22,7 +22,7 @@ public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task An_instance_on_a_data_directory_of_another_version_ends_with_one_line()
+    public async Task Data_directory_with_another_layout_version_stops_the_instance_with_one_error_line()
     {
         string directory = Directory.CreateTempSubdirectory("lockservice-").FullName;
         int port = FreePort.Next();

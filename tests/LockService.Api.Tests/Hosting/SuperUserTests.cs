@@ -5,15 +5,16 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
+[Trait("Category", "Integration")]
 public sealed class SuperUserTests
 {
     private readonly int _port = FreePort.Next();
 
     [Fact]
-    public async Task Only_the_super_user_removes_a_node_that_shuts_everybody_out()
+    public async Task Only_the_super_user_can_delete_a_znode_whose_ACL_denies_all_access()
     {
-        // That of super:test, from ZooKeeper's own tests.
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        // The digest of super:test, from ZooKeeper's own tests.
+        await using StandaloneService service = await StandaloneService.StartAsync(
             $"EmbeddedPort={_port}",
             "EmbeddedSuperDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU="
         );
@@ -22,7 +23,7 @@ public sealed class SuperUserTests
         await other.CreateAsync("/closed", acl: [new Acl(Permissions.Create, "world", "anyone")]);
         await other.CreateAsync("/closed/child");
 
-        Assert.Equal(ErrorCode.NoAuth, (await Assert.ThrowsAsync<RequestRefusedException>(() => other.DeleteAsync("/closed/child"))).Code);
+        Assert.Equal(ErrorCode.NoAuth, (await Assert.ThrowsAsync<RequestRejectedException>(() => other.DeleteAsync("/closed/child"))).Code);
         await super.DeleteAsync("/closed/child");
     }
 

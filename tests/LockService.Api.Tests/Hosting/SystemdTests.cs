@@ -7,24 +7,25 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>With <c>Type=notify</c> a start that fails is one for systemd, too.</summary>
+/// <summary>The notifications that a systemd unit with <c>Type=notify</c> and a watchdog needs.</summary>
+[Trait("Category", "Integration")]
 public sealed class SystemdTests
 {
     private const string Ping = "WATCHDOG=1";
 
     [Fact]
-    public async Task It_is_told_when_the_service_has_started_that_it_lives_and_when_it_stops()
+    public async Task Systemd_is_notified_of_readiness_watchdog_pings_and_shutdown()
     {
         string path = Path.Combine(Path.GetTempPath(), $"lockservice-notify-{Guid.NewGuid():n}");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
         var heard = new ConcurrentQueue<string>();
         Task stopping = ListenAsync(socket, heard);
-        await using ServiceAlone service = await ServiceAlone.StartAsync([$"NOTIFY_SOCKET={path}", "WATCHDOG_USEC=1000000"], []);
+        await using StandaloneService service = await StandaloneService.StartAsync([$"NOTIFY_SOCKET={path}", "WATCHDOG_USEC=1000000"], []);
 
         await Eventually.TrueAsync("pings follow the start", () => heard.SkipWhile(message => message == Ping).Count() > 2);
         await service.Process.TerminateAsync();
-        await Eventually.CompletesAsync("systemd hears of the end", stopping);
+        await Eventually.CompletesAsync("systemd is notified of the shutdown", stopping);
 
         Assert.Equal(["READY=1", "STOPPING=1"], heard.Where(message => message != Ping));
         File.Delete(path);

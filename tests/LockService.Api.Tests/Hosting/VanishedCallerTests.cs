@@ -16,18 +16,19 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>Callers whose machines go without a word: none of their connections is closed.</summary>
+/// <summary>Clients whose hosts vanish without closing their connections.</summary>
+[Trait("Category", "Integration")]
 public sealed class VanishedCallerTests : IAsyncLifetime
 {
     private const byte PingFrame = 6;
 
-    /// <summary>The service itself takes some 12 s on a machine that has nothing else to do.</summary>
+    /// <summary>Detection takes about 12 s on an idle machine.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-vanished-");
     private readonly Uri _secure = new($"https://localhost:{FreePort.Next()}");
     private readonly CertificateAuthority _authority = new();
-    private readonly List<DoomedConnection> _connections = [];
+    private readonly List<VanishingConnection> _connections = [];
     private ServiceProcess _service = null!;
 
     private Caller Caller => new(_service.Http);
@@ -42,6 +43,7 @@ public sealed class VanishedCallerTests : IAsyncLifetime
             [],
             [
                 $"--LockService:DataDirectory={PathOf("data")}",
+                "--LockService:StoreDeadlineMs=20000",
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
             ],
@@ -59,7 +61,7 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Callers_that_vanished_wait_for_nothing_any_more_whatever_way_they_came()
+    public async Task Waiters_of_a_vanished_host_are_removed_on_every_transport()
     {
         const string Wait = """{"waitMs":600000}""";
         string lease = (await Caller.PostAsync("/v1/locks/report/acquire", """{"ttlMs":600000}""")).Text("leaseId");
@@ -76,22 +78,22 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         int open = await SumAsync("kestrel_active_connections");
 
         _connections.ForEach(connection => connection.Vanish());
-        // What is sent in vain keeps the system from asking for signs of life: an answer here, and an event there.
+        // Unacknowledged data suspends TCP keep-alive, so also cover connections with a pending response and a pending event.
         await Caller.PostAsync("/v1/locks/other/release", $$"""{"leaseId":"{{other}}"}""");
         await Caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""");
 
-        await Eventually.TrueAsync("one waits", async () => await SumAsync("lockservice_waiters") == 1, s_patience);
+        await Eventually.TrueAsync("one client is waiting", async () => await SumAsync("lockservice_waiters") == 1, s_patience);
         await Eventually.TrueAsync(
-            "nobody listens",
+            "no event stream is open",
             async () => await SumAsync("kestrel_active_connections") <= open - _connections.Count,
             s_patience
         );
         await Caller.PostAsync("/v1/locks/report/release", $$"""{"leaseId":"{{lease}}"}""");
-        (await Eventually.CompletesAsync("who is there has the lock", present)).Expect(200);
+        (await Eventually.CompletesAsync("the live waiter holds the lock", present)).Expect(200);
     }
 
     [Fact]
-    public async Task A_machine_that_is_silent_for_a_moment_is_suspected_and_keeps_its_connection()
+    public async Task Briefly_silent_host_is_suspected_but_keeps_its_connection()
     {
         var suspected = new TaskCompletionSource<(CallerLiveness Liveness, CancellationToken Ended)>(
             TaskCreationOptions.RunContinuationsAsynchronously
@@ -102,23 +104,23 @@ public sealed class VanishedCallerTests : IAsyncLifetime
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, context.RequestAborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
-        DoomedConnection connection = await ConnectAsync(new Uri(site.Urls.Single()));
+        VanishingConnection connection = await ConnectAsync(new Uri(site.Urls.Single()));
         await connection.SendAsync("GET /");
         (CallerLiveness liveness, CancellationToken ended) = await suspected.Task;
         Assert.False(liveness.IsSuspected);
 
         connection.Vanish();
-        await Eventually.TrueAsync("it is suspected", () => liveness.IsSuspected);
+        await Eventually.TrueAsync("the peer is suspected", () => liveness.IsSuspected);
         connection.Return();
-        await Eventually.TrueAsync("it is heard from", () => !liveness.IsSuspected);
+        await Eventually.TrueAsync("the peer is no longer suspected", () => !liveness.IsSuspected);
 
         Assert.False(ended.IsCancellationRequested);
         connection.Vanish();
-        await Eventually.TrueAsync("its connection is ended", () => ended.IsCancellationRequested, s_patience);
+        await Eventually.TrueAsync("the connection is aborted", () => ended.IsCancellationRequested, s_patience);
     }
 
     [Fact]
-    public async Task An_answer_that_gets_lost_is_sent_again_every_second_so_that_a_machine_that_is_back_is_heard_from()
+    public async Task Lost_response_is_retransmitted_every_second()
     {
         var asked = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -127,27 +129,28 @@ public sealed class VanishedCallerTests : IAsyncLifetime
             asked.SetResult(context.Features.Get<IConnectionSocketFeature>()!.Socket);
             return answered.Task;
         });
-        DoomedConnection connection = await ConnectAsync(new Uri(site.Urls.Single()));
+        VanishingConnection connection = await ConnectAsync(new Uri(site.Urls.Single()));
         await connection.SendAsync("GET /");
         Socket socket = await asked.Task;
 
         connection.Vanish();
         answered.SetResult();
 
-        // In struct tcp_info: how often in a row something was sent again, and after how many microseconds that is done next.
+        // struct tcp_info has the number of consecutive retransmissions, and the retransmission timeout in microseconds.
         byte[] info = new byte[12];
-        await Eventually.TrueAsync("it is sent again and again", () =>
+        await Eventually.TrueAsync("the response is retransmitted repeatedly", () =>
             socket.GetRawSocketOption(6, 11, info) == info.Length && info[2] >= 5
         );
         Assert.True(BitConverter.ToInt32(info, 8) <= 1_000_000 || Environment.OSVersion.Version < new Version(6, 15));
     }
 
     [Fact]
-    public async Task A_caller_who_waits_over_HTTP_2_gets_pings_so_that_no_gateway_takes_the_connection_for_idle()
+    public async Task Waiting_HTTP_2_connection_gets_keep_alive_pings()
     {
         Stream stream = (await ConnectAsync(_secure, SslApplicationProtocol.Http2)).Stream;
         byte[] emptySettings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
-        // The fields that HPACK has numbers for are :method GET, :scheme https, :path and :authority; the last two are followed by a length and a text.
+        // HPACK static table entries for :method GET, :scheme https, :path and :authority. The last two are followed by a length and a
+        // value.
         byte[] fields = [0x82, 0x87, 0x04, 32, .. "/v1/elections/idle?waitMs=600000"u8, 0x01, 9, .. "localhost"u8];
         byte[] request = [0, 0, (byte)fields.Length, 1, 0x05, 0, 0, 0, 1, .. fields];
 
@@ -156,7 +159,7 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         byte[] head = new byte[9];
         do
         {
-            await Eventually.CompletesAsync("the service says something", stream.ReadExactlyAsync(head).AsTask());
+            await Eventually.CompletesAsync("the service sends a frame", stream.ReadExactlyAsync(head).AsTask());
             await stream.ReadExactlyAsync(new byte[(head[0] << 16) | (head[1] << 8) | head[2]]);
         } while (head[3] != PingFrame);
     }
@@ -172,8 +175,8 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         return site;
     }
 
-    /// <summary>Opens a socket of the service and sends a message.</summary>
-    private static async Task AskSocketAsync(DoomedConnection connection, string message)
+    /// <summary>Opens a WebSocket to the service and sends one message.</summary>
+    private static async Task AskSocketAsync(VanishingConnection connection, string message)
     {
         await connection.Stream.WriteAsync(
             Encoding.ASCII.GetBytes(
@@ -184,23 +187,27 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         using var reader = new StreamReader(connection.Stream, leaveOpen: true);
         while (await reader.ReadLineAsync() is { Length: > 0 })
         {
-            // The answer's head.
+            // Skip the response headers.
         }
 
         byte[] length = new byte[sizeof(ushort)];
         BinaryPrimitives.WriteUInt16BigEndian(length, (ushort)message.Length);
-        // The last frame of a text, its length in two bytes, and a mask that changes nothing.
+        // A final text frame with a 16-bit length and an all-zero mask.
         await connection.Stream.WriteAsync((byte[])[0x81, 0x80 | 126, .. length, 0, 0, 0, 0, .. Encoding.ASCII.GetBytes(message)]);
     }
 
-    private async Task<DoomedConnection> ConnectAsync(Uri address, SslApplicationProtocol? protocol = null)
+    private async Task<VanishingConnection> ConnectAsync(Uri address, SslApplicationProtocol? protocol = null)
     {
-        DoomedConnection connection = await DoomedConnection.ConnectAsync(address, _authority, protocol ?? SslApplicationProtocol.Http11);
+        VanishingConnection connection = await VanishingConnection.ConnectAsync(
+            address,
+            _authority,
+            protocol ?? SslApplicationProtocol.Http11
+        );
         _connections.Add(connection);
         return connection;
     }
 
-    /// <summary>What a metric counts, whatever its tags.</summary>
+    /// <summary>Returns the sum of a metric over all its labels.</summary>
     private async Task<int> SumAsync(string metric) =>
         (await Caller.GetAsync("/metrics"))
             .Body.Split('\n')

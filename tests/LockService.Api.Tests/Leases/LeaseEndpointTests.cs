@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using LockService.Api.Problems;
+using LockService.Api.Requests;
 using LockService.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Leases;
 
-/// <summary>Lists, proofs of holding and leases as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of lock lists, verification and the lease endpoints. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class LeaseEndpointTests(ServiceFixture fixture)
 {
@@ -17,7 +17,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     private string Lock => $"/v1/locks/{_name}";
 
     [Fact]
-    public async Task A_page_of_held_locks_has_the_contracts_shape()
+    public async Task Lock_list_has_the_documented_fields()
     {
         Answer granted = await AcquireAsync("""{"owner":"me","metadata":{"job":"42"}}""");
         await fixture.Caller.PostAsync($"{Lock}.2/acquire");
@@ -41,15 +41,15 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("limit=0", "limit")]
     [InlineData("limit=1001", "limit")]
     [InlineData("limit=x", "limit")]
-    [InlineData("prefix=a%20b", "prefix")]
+    [InlineData("prefix=a*b", "prefix")]
     [InlineData("after=..", "after")]
     [InlineData("held=true", "held")]
     [InlineData("limit=1&limit=2", "limit")]
-    public async Task A_page_that_makes_no_sense_is_refused(string query, string member) =>
+    public async Task Invalid_pagination_is_rejected(string query, string member) =>
         (await fixture.Caller.GetAsync($"/v1/locks?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     [Fact]
-    public async Task A_hold_is_verified_by_token_or_lease()
+    public async Task Holder_is_verified_by_token_or_lease_id()
     {
         Answer granted = await AcquireAsync();
 
@@ -75,11 +75,11 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("""{"leaseId":null}""", "fencingToken")]
     [InlineData("""{"leaseId":"a\n"}""", "leaseId")]
     [InlineData("""{"token":1,"leaseId":"x"}""", "token")]
-    public async Task Nothing_to_verify_or_too_much_is_refused(string? body, string member) =>
+    public async Task Verify_requires_exactly_one_of_token_and_lease_id(string? body, string member) =>
         (await VerifyAsync(body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     [Fact]
-    public async Task A_lease_is_looked_up_in_the_contracts_shape_until_it_ends()
+    public async Task Lease_lookup_returns_the_documented_fields_until_the_lease_ends()
     {
         Answer granted = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"me","metadata":{"job":"42"}}""");
         string path = $"/v1/leases/{granted.Text("leaseId")}";
@@ -113,19 +113,19 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("a%2Fb")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.report")]
     [InlineData("%20")]
-    public async Task A_lease_that_never_was_is_lost(string lease) =>
+    public async Task Unknown_lease_id_returns_lease_lost(string lease) =>
         (await fixture.Caller.GetAsync($"/v1/leases/{lease}")).ExpectProblem(410, "lease-lost");
 
     [Theory]
     [InlineData("a%0Ab")]
     [InlineData("long")]
-    public async Task A_text_that_can_be_no_lease_is_refused(string lease) =>
+    public async Task Malformed_lease_id_is_rejected(string lease) =>
         (await fixture.Caller.GetAsync($"/v1/leases/{(lease == "long" ? new string('x', 513) : lease)}"))
             .ExpectProblem(400, "invalid-request")
             .ExpectErrors("leaseId");
 
     [Fact]
-    public async Task No_lease_id_gets_into_the_log()
+    public async Task Lease_ids_are_not_logged()
     {
         Answer granted = await AcquireAsync();
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}");
@@ -135,7 +135,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public void A_failed_look_at_a_lease_is_logged_without_its_id()
+    public void Failed_lease_lookup_is_logged_without_the_id()
     {
         var log = new RecordingLogger<ProblemMapper>();
         var context = new DefaultHttpContext();
@@ -151,7 +151,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_holder_that_names_its_lease_gets_it_back()
+    public async Task Acquire_with_the_current_lease_id_returns_the_same_lease()
     {
         Answer granted = await AcquireAsync("""{"owner":"me"}""");
         string lease = granted.Text("leaseId");
@@ -170,7 +170,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_that_may_be_held_for_so_long_is_shortened_to_that()
+    public async Task Ttl_is_capped_by_the_maximum_hold_time()
     {
         Answer granted = await AcquireAsync("""{"ttlMs":30000,"maxHoldMs":5000}""");
 
@@ -181,7 +181,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_refusal_tells_all_who_hold_the_lock_and_how_many_wait()
+    public async Task Lock_held_error_lists_all_holders_and_the_queue_length()
     {
         Answer[] held =
         [
@@ -189,7 +189,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
             await AcquireAsync("""{"mode":"shared","owner":"b","ttlMs":40000}"""),
         ];
         Task<Answer> waiting = AcquireAsync("""{"waitMs":60000}""");
-        await Eventually.TrueAsync("one waits", async () => (await fixture.Caller.GetAsync(Lock)).Number("queueLength") == 1);
+        await Eventually.TrueAsync("one client is waiting", async () => (await fixture.Caller.GetAsync(Lock)).Number("queueLength") == 1);
 
         Answer refused = await AcquireAsync();
 
@@ -210,7 +210,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Many_leases_are_renewed_and_released_in_the_contracts_shape()
+    public async Task Batch_renew_and_release_return_the_documented_fields()
     {
         string[] leases = [(await AcquireAsync()).Text("leaseId"), (await fixture.Caller.PostAsync($"{Lock}.2/acquire")).Text("leaseId")];
         string ids = $"""["{leases[0]}","x","{leases[1]}"]""";
@@ -239,7 +239,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("""{"leaseIds":"x"}""", "leaseIds")]
     [InlineData("""{"leaseId":"x"}""", "leaseId")]
     [InlineData("too many", "leaseIds")]
-    public async Task Many_leases_that_make_no_sense_are_refused(string? body, params string[] members)
+    public async Task Invalid_batch_request_is_rejected(string? body, params string[] members)
     {
         string? json = body == "too many" ? $$"""{"leaseIds":[{{string.Join(',', Enumerable.Repeat("\"x\"", 1_001))}}]}""" : body;
         foreach (string verb in (string[])["renew", "release"])

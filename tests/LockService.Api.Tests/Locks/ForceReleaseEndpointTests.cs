@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Locks that are broken, and locks that stay closed, as the contract shows them; how that works is tested with the recipe.</summary>
+/// <summary>The HTTP contract of force-release and the lock delay. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
 {
@@ -12,15 +12,17 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     private string Lock => $"/v1/locks/{_name}";
 
     [Fact]
-    public async Task A_broken_holder_learns_it_as_lease_lost_and_the_log_says_who_and_why()
+    public async Task Revoked_holder_gets_lease_lost_and_the_caller_and_reason_are_logged()
     {
         Answer granted = await AcquireAsync("""{"owner":"billing-7"}""");
 
-        Answer broken = await ForceReleaseAsync("?reason=stuck%20since%20noon");
+        Answer revoked = await ForceReleaseAsync("?reason=stuck%20since%20noon");
 
-        Assert.Empty(broken.Expect(204).Body);
+        Assert.Empty(revoked.Expect(204).Body);
         (await RenewAsync(granted)).ExpectProblem(410, "lease-lost");
-        await Eventually.TrueAsync("the break is logged", () => fixture.Service.LogTail().Contains(_name, StringComparison.Ordinal));
+        await Eventually.TrueAsync("the force-release is logged", () =>
+            fixture.Service.LogTail().Contains(_name, StringComparison.Ordinal)
+        );
         string line = fixture.Service.LogTail().Split('\n').Single(logged => logged.Contains(_name, StringComparison.Ordinal));
         Assert.All((string[])["Warning", "127.0.0.1", "stuck since noon", "billing-7", $"{granted.Number("fencingToken")}"], part =>
             Assert.Contains(part, line, StringComparison.Ordinal)
@@ -29,7 +31,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lock_that_nobody_holds_can_be_broken_without_effect()
+    public async Task Force_release_of_a_free_lock_has_no_effect()
     {
         (await ForceReleaseAsync()).Expect(204);
 
@@ -43,7 +45,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     [InlineData("?reason=a&reason=b", "reason")]
     [InlineData("?why=a", "why")]
     [InlineData("long", "reason")]
-    public async Task A_reason_that_is_none_is_refused_and_nothing_is_broken(string query, string member)
+    public async Task Invalid_reason_is_rejected_and_nothing_is_revoked(string query, string member)
     {
         Answer granted = await AcquireAsync();
 
@@ -57,7 +59,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     public async Task A_reason_may_have_200_characters() => (await ForceReleaseAsync($"?reason={new string('r', 200)}")).Expect(204);
 
     [Fact]
-    public async Task A_repeated_break_spares_who_came_later()
+    public async Task Retried_force_release_does_not_revoke_a_later_holder()
     {
         await AcquireAsync();
         (await ForceReleaseAsync("?reason=x", "k")).Expect(204);
@@ -71,7 +73,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lock_whose_lease_was_broken_stays_closed_for_its_delay_and_says_so()
+    public async Task Revoked_lock_is_unavailable_during_its_lock_delay_and_reports_it()
     {
         await AcquireAsync("""{"lockDelayMs":60000}""");
         await ForceReleaseAsync();
@@ -83,7 +85,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         Assert.Empty(refused.Json["holders"]!.AsArray());
         Assert.InRange(refused.Number("retryAfterMs"), 1, 60_000);
         Assert.InRange(int.Parse(refused.Headers["Retry-After"], System.Globalization.CultureInfo.InvariantCulture), 1, 60);
-        Assert.Contains("closed", refused.Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("lock delay", refused.Text("detail"), StringComparison.Ordinal);
         Assert.Equal(
             ["name", "held", "mode", "holders", "waiters", "queueLength", "lockDelayRemainingMs"],
             state.Expect(200).Json.Select(member => member.Key)

@@ -2,14 +2,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Holders that change the mode of their lock, as the contract shows it; how it works is tested with the recipe.</summary>
+/// <summary>The HTTP contract of lock upgrades and downgrades. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class LockConversionEndpointTests(ServiceFixture fixture)
 {
     private readonly string _lock = $"/v1/locks/lock-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task The_answer_has_the_same_lease_its_new_mode_and_a_new_token()
+    public async Task Conversion_returns_the_same_lease_with_the_new_mode_and_a_new_token()
     {
         Answer held = await AcquireAsync("exclusive");
 
@@ -25,14 +25,14 @@ public sealed class LockConversionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Who_cannot_have_the_lock_alone_is_told_why()
+    public async Task Failed_upgrade_reports_its_cause()
     {
         Answer first = await AcquireAsync("shared");
         Answer second = await AcquireAsync("shared");
         (await ConvertAsync(first, "exclusive", 100)).ExpectProblem(409, "lock-held");
 
         Task<Answer> waiting = ConvertAsync(first, "exclusive", 60_000);
-        await LockService.Testing.Eventually.TrueAsync("it waits", async () =>
+        await LockService.Testing.Eventually.TrueAsync("the request is waiting", async () =>
             (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == 1
         );
         (await ConvertAsync(second, "exclusive", 60_000)).ExpectProblem(409, "conversion-conflict");
@@ -46,7 +46,7 @@ public sealed class LockConversionEndpointTests(ServiceFixture fixture)
     [InlineData("""{"mode":"shared"}""", "leaseId")]
     [InlineData("""{"leaseId":"x"}""", "mode")]
     [InlineData("""{"leaseId":"x","mode":"shared","waitMs":-1}""", "waitMs")]
-    public async Task What_is_wrong_is_named(string body, string member) =>
+    public async Task Invalid_request_names_the_field(string body, string member) =>
         (await fixture.Caller.PostAsync($"{_lock}/convert", body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     private async Task<Answer> AcquireAsync(string mode) =>

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Locks as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of locks. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public class LockEndpointTests(ServiceFixture fixture)
 {
@@ -14,7 +14,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     private readonly string _lock = $"/v1/locks/lock-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_grant_has_the_contracts_shape()
+    public async Task Acquire_returns_the_documented_fields()
     {
         Answer answer = await AcquireAsync("""{"ttlMs":45000,"mode":"shared","owner":"Jörg 7","metadata":{"job":"42"}}""");
 
@@ -36,11 +36,10 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_owner_is_the_callers_address_if_none_is_given() =>
-        Assert.Equal("127.0.0.1", (await AcquireAsync()).Expect(200).Text("owner"));
+    public async Task Owner_defaults_to_the_client_address() => Assert.Equal("127.0.0.1", (await AcquireAsync()).Expect(200).Text("owner"));
 
     [Fact]
-    public async Task A_held_lock_tells_who_holds_it_and_when_to_try_again()
+    public async Task Lock_held_error_has_the_holder_and_a_retry_delay()
     {
         Answer granted = await AcquireAsync("""{"ttlMs":60000,"owner":"first","metadata":{"job":"42"}}""");
 
@@ -61,7 +60,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_refused_caller_is_not_sent_away_for_the_whole_of_a_long_lease()
+    public async Task Retry_delay_is_capped_for_a_long_lease()
     {
         await AcquireAsync("""{"ttlMs":86400000}""");
 
@@ -81,7 +80,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lock_nobody_holds_is_answered_as_free()
+    public async Task Free_lock_is_reported_as_not_held()
     {
         Answer answer = await fixture.Caller.GetAsync(_lock);
 
@@ -94,7 +93,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lock_shows_its_waiters_and_grants_them_on_release()
+    public async Task Waiters_are_listed_and_get_the_lock_on_release()
     {
         Answer first = await AcquireAsync("""{"owner":"first"}""");
         Task<Answer> waiting = AcquireAsync("""{"waitMs":60000,"owner":"second"}""");
@@ -114,7 +113,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_wait_that_runs_out_is_refused_as_held()
+    public async Task Wait_timeout_returns_lock_held()
     {
         await AcquireAsync();
 
@@ -124,7 +123,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_client_that_hangs_up_stops_waiting()
+    public async Task Disconnected_client_leaves_the_queue()
     {
         await AcquireAsync();
         using var http = new HttpClient { BaseAddress = fixture.Service.Address };
@@ -171,7 +170,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     [InlineData("\u00e9\u00e9")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAA.other")]
     [InlineData("7")]
-    public async Task A_lease_that_never_was_is_lost(string lease)
+    public async Task Unknown_lease_id_returns_lease_lost(string lease)
     {
         await AcquireAsync();
 
@@ -180,7 +179,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_renewal_leaves_a_lease_as_long_as_it_was_taken_again_for()
+    public async Task Renewal_keeps_the_TTL_set_by_a_repeated_acquire()
     {
         Answer granted = (await AcquireAsync("""{"ttlMs":5000}""")).Expect(200);
         (await AcquireAsync($$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":60000}""")).Expect(200);
@@ -193,7 +192,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_fencing_token_is_no_lease()
+    public async Task Fencing_token_is_not_accepted_as_a_lease_id()
     {
         Answer granted = await AcquireAsync();
 
@@ -201,7 +200,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_of_another_lock_is_lost()
+    public async Task Lease_id_of_another_lock_returns_lease_lost()
     {
         Answer other = await fixture.Caller.PostAsync($"/v1/locks/other-{Guid.NewGuid():n}/acquire");
         await AcquireAsync();
@@ -210,7 +209,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_second_release_is_lost_and_leaves_the_successor_alone()
+    public async Task Second_release_returns_lease_lost_and_does_not_affect_the_next_holder()
     {
         Answer first = await AcquireAsync();
         (await ReleaseAsync(first.Text("leaseId"))).Expect(204);
@@ -231,7 +230,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task More_waiters_than_the_instance_serves_are_told_to_come_back()
+    public async Task Waiter_beyond_the_instance_limit_gets_429()
     {
         await AcquireAsync("""{"owner":"first"}""");
         using var http = new HttpClient { BaseAddress = fixture.Service.Address };
@@ -252,7 +251,7 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Ranges_include_their_ends()
+    public async Task Range_bounds_are_inclusive()
     {
         Assert.Equal(HttpStatusCode.OK, (await AcquireAsync("""{"ttlMs":86400000,"waitMs":600000}""")).Status);
         string name = $"/v1/locks/ends-{Guid.NewGuid():n}/acquire";

@@ -10,21 +10,21 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
     private readonly string _lock = $"/v1/locks/lock-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task One_stream_tells_of_every_lease_that_is_broken_by_its_token_alone()
+    public async Task Revocation_stream_reports_every_revoked_lease_by_its_token_only()
     {
-        using EventReader events = await ListenAsync("/v1/leases/broken");
+        using EventReader events = await ListenAsync("/v1/leases/revoked");
         ReceivedEvent first = await events.NextAsync();
         Answer held = await AcquireAsync();
 
         (await fixture.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
 
-        ReceivedEvent broken = await events.NextAsync();
+        ReceivedEvent revoked = await events.NextAsync();
         Assert.Equal(("resync", "{}"), (first.Event, first.Data.ToJsonString()));
-        Assert.Equal(("broken", $$"""{"fencingToken":{{held.Number("fencingToken")}}}"""), (broken.Event, broken.Data.ToJsonString()));
+        Assert.Equal(("revoked", $$"""{"fencingToken":{{held.Number("fencingToken")}}}"""), (revoked.Event, revoked.Data.ToJsonString()));
     }
 
     [Fact]
-    public async Task A_lock_tells_what_happens_to_it()
+    public async Task Lock_stream_reports_each_change()
     {
         using EventReader events = await ListenAsync($"{_lock}/events");
         ReceivedEvent first = await events.NextAsync();
@@ -50,7 +50,7 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
         Assert.Equal(("released", "first"), (released.Event, (string)released.Data["owner"]!));
         Assert.Equal("acquired", (await events.NextAsync()).Event);
 
-        // The second one does not renew.
+        // The second holder does not renew.
         (await waiting).Expect(200);
         Assert.Equal("expiring-soon", (await events.NextAsync()).Event);
         ReceivedEvent expired = await events.NextAsync();
@@ -58,7 +58,7 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_stream_goes_on_behind_the_last_event_and_begins_anew_behind_one_that_is_not_known()
+    public async Task Stream_resumes_after_a_known_event_id_and_resyncs_after_an_unknown_one()
     {
         string last;
         using (EventReader events = await ListenAsync($"{_lock}/events"))
@@ -83,7 +83,7 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_tells_its_holder_that_it_expires_soon_and_how_it_ended()
+    public async Task Lease_stream_reports_expiring_soon_and_how_the_lease_ended()
     {
         Answer held = await AcquireAsync("""{"ttlMs":1500}""");
         using EventReader events = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
@@ -104,7 +104,7 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_broken_lock_is_told_as_broken_and_what_keeps_it_closed_is_nobody()
+    public async Task Force_release_is_reported_as_revoked_and_the_lock_delay_is_not_shown_as_a_holder()
     {
         Answer held = await AcquireAsync("""{"owner":"first","lockDelayMs":500}""");
         using EventReader lease = await ListenAsync($"/v1/leases/{held.Text("leaseId")}/events");
@@ -115,16 +115,16 @@ public sealed class LockEventEndpointTests(ServiceFixture fixture)
 
         (await fixture.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
 
-        Assert.Equal("broken", (await lease.NextAsync()).Event);
-        ReceivedEvent broken = await events.NextAsync();
-        Assert.Equal(("broken", "first"), (broken.Event, (string)broken.Data["owner"]!));
+        Assert.Equal("revoked", (await lease.NextAsync()).Event);
+        ReceivedEvent revoked = await events.NextAsync();
+        Assert.Equal(("revoked", "first"), (revoked.Event, (string)revoked.Data["owner"]!));
         ReceivedEvent acquired = await events.NextAsync();
         Assert.Equal(("acquired", "second"), (acquired.Event, (string)acquired.Data["owner"]!));
         (await waiting).Expect(200);
     }
 
     [Fact]
-    public async Task There_is_no_stream_of_a_lease_that_has_ended()
+    public async Task Stream_of_an_ended_lease_returns_lease_lost()
     {
         Answer held = await AcquireAsync();
         await PostAsync("release", held);

@@ -1,8 +1,10 @@
+using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Locks that stay closed after their release, as the contract shows them; how that works is tested with the recipe.</summary>
+/// <summary>The HTTP contract of the minimum hold time. The recipe tests cover its behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class MinHoldEndpointTests(ServiceFixture fixture)
 {
@@ -11,7 +13,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     private string Lock => $"/v1/locks/{_name}";
 
     [Fact]
-    public async Task After_a_release_the_lock_has_no_holder_and_says_how_long_it_is_closed_and_after_whom()
+    public async Task Released_lock_reports_the_remaining_minimum_hold_and_its_last_owner()
     {
         Answer granted = await AcquireAsync("""{"owner":"server-a","minHoldMs":2678400000}""");
         (await ReleaseAsync(granted)).Expect(204);
@@ -29,7 +31,30 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Who_waits_gets_the_lock_when_it_opens_and_a_repeated_release_changes_nothing()
+    public async Task Locks_in_their_minimum_hold_or_lock_delay_are_listed_without_a_holder()
+    {
+        (await ReleaseAsync(await AcquireAsync("""{"owner":"server-a","minHoldMs":2678400000}"""))).Expect(204);
+        (await fixture.Caller.PostAsync($"{Lock}-delayed/acquire", """{"ttlMs":500,"lockDelayMs":60000}""")).Expect(200);
+        await Eventually.TrueAsync("the lease has expired", async () =>
+            !(bool)(await fixture.Caller.GetAsync($"{Lock}-delayed")).Json["held"]!
+        );
+
+        JsonArray items = (await fixture.Caller.GetAsync($"/v1/locks?prefix={_name}")).Expect(200).Json["items"]!.AsArray();
+
+        Assert.Equal(
+            [(_name, "server-a"), ($"{_name}-delayed", null)],
+            items.Select(item => ((string)item!["name"]!, (string?)item["lastOwner"]))
+        );
+        Assert.All(items, item =>
+        {
+            Assert.False((bool)item!["held"]!);
+            Assert.Empty(item["holders"]!.AsArray());
+            Assert.True((long)item["lockDelayRemainingMs"]! > 0);
+        });
+    }
+
+    [Fact]
+    public async Task Waiter_gets_the_lock_after_the_minimum_hold_and_a_retried_release_changes_nothing()
     {
         long start = TimeProvider.System.GetTimestamp();
         Answer granted = await AcquireAsync("""{"minHoldMs":1500}""");
@@ -42,7 +67,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_release_that_reopens_the_lock_lets_the_next_one_have_it()
+    public async Task Release_with_reopen_makes_the_lock_available_immediately()
     {
         Answer granted = await AcquireAsync("""{"minHoldMs":60000}""");
 
@@ -55,7 +80,7 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
     [InlineData("acquire", "minHoldMs", """{"minHoldMs":-1}""")]
     [InlineData("acquire", "priority", """{"priority":-1}""")]
     [InlineData("release", "reopen", """{"leaseId":"x","reopen":1}""")]
-    public async Task What_is_no_value_is_refused(string call, string member, string json) =>
+    public async Task Invalid_value_is_rejected(string call, string member, string json) =>
         (await fixture.Caller.PostAsync($"{Lock}/{call}", json)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);

@@ -1,12 +1,14 @@
 using System.Text.Json.Nodes;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
 using LockService.Recipes;
+using LockService.Recipes.Locks;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Leases on several locks as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of multi-locks. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class MultiLockEndpointTests(ServiceFixture fixture)
 {
@@ -16,7 +18,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     private readonly string _b = $"b-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_grant_has_the_contracts_shape()
+    public async Task Acquire_returns_the_documented_fields()
     {
         Answer answer = await AcquireAsync(""","ttlMs":45000,"owner":"Jörg 7","metadata":{"job":"42"}""");
 
@@ -36,7 +38,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Each_lock_shows_the_holder_and_not_the_lease()
+    public async Task Each_lock_shows_the_holder_but_not_the_lease_id()
     {
         Answer granted = await AcquireAsync(""","ttlMs":60000,"metadata":{"job":"42"}""");
 
@@ -57,7 +59,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Locks_that_are_not_all_free_tell_who_holds_which_and_when_to_try_again()
+    public async Task Lock_held_error_has_the_holder_of_each_lock_and_a_retry_delay()
     {
         Answer other = await fixture.Caller.PostAsync($"/v1/locks/{_b}/acquire", """{"ttlMs":60000,"owner":"first"}""");
 
@@ -78,7 +80,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_client_that_hangs_up_stops_waiting_for_all()
+    public async Task Disconnected_client_leaves_all_queues()
     {
         await fixture.Caller.PostAsync($"/v1/locks/{_a}/acquire");
         using var http = new HttpClient { BaseAddress = fixture.Service.Address };
@@ -96,7 +98,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_lease_is_renewed_and_released_as_one_and_by_its_own_endpoints_only()
+    public async Task Lease_is_renewed_and_released_as_a_whole_and_not_through_single_lock_endpoints()
     {
         Answer granted = await AcquireAsync(""","ttlMs":45000""");
         string lease = $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""";
@@ -139,7 +141,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_of_a_single_lock_is_none_of_several()
+    public async Task Single_lock_lease_is_not_accepted_as_a_multilock_lease()
     {
         Answer single = await fixture.Caller.PostAsync($"/v1/locks/{_a}/acquire");
         string lease = $$"""{"leaseId":"{{single.Text("leaseId")}}"}""";
@@ -151,7 +153,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repetition_with_its_key_is_answered_again()
+    public async Task Retry_with_the_same_key_replays_the_response()
     {
         string key = Guid.NewGuid().ToString();
         Answer first = await fixture.Caller.PostAsync("/v1/multilocks/acquire", Body(""), ("Idempotency-Key", key));
@@ -185,7 +187,7 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
         "metadata.k"
     )]
     [InlineData("""{"locks":[{"name":"a"}],"mode":"shared"}""", "mode")]
-    public async Task What_is_wrong_is_told_and_nothing_is_done(string json, params string[] errors)
+    public async Task Invalid_request_names_the_field_and_changes_nothing(string json, params string[] errors)
     {
         Answer answer = await fixture.Caller.PostAsync("/v1/multilocks/acquire", json);
 
@@ -193,14 +195,14 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task As_many_locks_are_taken_as_the_document_says_and_no_more()
+    public async Task Number_of_locks_is_limited_as_documented()
     {
         string[] names = [.. Enumerable.Range(0, MultiAcquireRequest.MaxLocks + 1).Select(i => $"{Guid.NewGuid():n}-{i}")];
 
         (await PostAsync(names)).ExpectProblem(400, "invalid-request").ExpectErrors("locks");
         (await PostAsync(names[1..])).Expect(200);
 
-        Assert.Equal(MultiLocks.MaxLocks, MultiAcquireRequest.MaxLocks);
+        Assert.Equal(MultiLockRecipe.MaxLocks, MultiAcquireRequest.MaxLocks);
 
         Task<Answer> PostAsync(string[] locks) =>
             fixture.Caller.PostAsync(
@@ -227,12 +229,22 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     [InlineData("a b")]
     [InlineData("ä")]
     [InlineData("a\n")]
-    public void The_contract_and_the_recipes_take_the_same_names(string name)
+    public void Contract_and_recipes_accept_the_same_names(string name)
     {
         Assert.Equal(ResourceName.IsValid(name), ResourceNames.IsValid(name));
         Assert.Equal(ResourceName.IsValid(name.PadRight(200, 'x')), ResourceNames.IsValid(name.PadRight(200, 'x')));
         Assert.False(ResourceNames.IsValid(name.PadRight(201, 'x')));
         Assert.Equal(ResourceName.MaxLength, ResourceNames.MaxLength);
+    }
+
+    [Fact]
+    public void Contract_and_recipes_allow_the_same_characters()
+    {
+        IEnumerable<string> characters = Enumerable
+            .Range(0, 0x110000)
+            .Select(code => code <= 0xFFFF ? $"{(char)code}" : char.ConvertFromUtf32(code));
+
+        Assert.DoesNotContain(characters, name => ResourceName.IsValid(name) != ResourceNames.IsValid(name));
     }
 
     private Task<Answer> AcquireAsync(string more) => fixture.Caller.PostAsync("/v1/multilocks/acquire", Body(more));

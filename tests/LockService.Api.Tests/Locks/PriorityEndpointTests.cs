@@ -3,7 +3,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Locks;
 
-/// <summary>Who waits with a higher priority, as the contract shows it; the order itself is tested with the recipe.</summary>
+/// <summary>The HTTP contract of waiter priorities. The recipe tests cover the ordering rules.</summary>
 [Collection(SharedService.Name)]
 public sealed class PriorityEndpointTests(ServiceFixture fixture)
 {

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Mcp;
 
-/// <summary>Agents on several machines share what they work on.</summary>
+/// <summary>Several agents coordinate through the MCP tools.</summary>
 [Collection(SharedService.Name)]
 public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
 {
@@ -22,7 +22,7 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_agent_is_told_who_has_the_lock_and_what_for()
+    public async Task Lock_held_error_shows_the_holder_and_its_purpose()
     {
         JsonObject lease = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"fix the login"}""");
 
@@ -56,14 +56,14 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
 
         Assert.True((long)(await waiting)["fencingToken"]! > (long)first["fencingToken"]!);
         Assert.Contains(
-            "somebody else may be at work",
+            "another agent may have taken over",
             (string)(await _ann.RefusedAsync("renew_lock", lease, "lease-lost"))["hint"]!,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task An_agent_that_hangs_up_does_not_get_the_lock_later()
+    public async Task Disconnected_agent_does_not_get_the_lock_later()
     {
         JsonObject first = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests"}""");
         using var gone = new CancellationTokenSource();
@@ -75,7 +75,7 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
         await gone.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await Eventually.TrueAsync("nobody waits", async () => await CountWaitersAsync() == 0);
+        await Eventually.TrueAsync("the queue is empty", async () => await CountWaitersAsync() == 0);
         await _ann.CallAsync("release_lock", $$"""{"name":"{{_name}}","leaseId":"{{first["leaseId"]}}"}""");
         Assert.Empty((await _ann.CallAsync("list_locks", $$"""{"prefix":"{{_name}}"}"""))["items"]!.AsArray());
     }
@@ -109,7 +109,7 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Work_that_one_agent_gives_back_is_done_by_another_one()
+    public async Task Nacked_task_is_delivered_to_another_agent()
     {
         await _ann.CallAsync("enqueue_message", $$"""{"queue":"{{_name}}","body":"Review \"login\""}""");
         JsonNode taken = (await _ann.CallAsync("dequeue_message", $$"""{"queue":"{{_name}}","waitMs":50000}"""))["messages"]![0]!;
@@ -129,12 +129,14 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
         await _ann.RefusedAsync("ack_message", mine, "lease-lost");
     }
 
-    /// <summary>Others may nest what they hand over as deeply as JSON may be nested here. Clients of the protocol read no answer that is nested more deeply.</summary>
+    /// <summary>
+    /// A producer may nest a body up to the API's depth limit, but MCP clients cannot parse a result that wraps it in further levels.
+    /// </summary>
     [Theory]
     [InlineData(59, false)]
     [InlineData(60, true)]
     [InlineData(62, true)]
-    public async Task Work_that_is_nested_deeply_comes_as_a_text(int depth, bool isText)
+    public async Task Deeply_nested_task_is_returned_as_text(int depth, bool isText)
     {
         string body = new string('[', depth) + new string(']', depth);
         (await fixture.Caller.PostAsync($"/v1/queues/{_name}/enqueue", $$"""{"body":{{body}}}""")).Expect(201);
@@ -180,7 +182,7 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_call_that_is_repeated_under_its_key_counts_once()
+    public async Task Retry_with_the_same_key_is_applied_once()
     {
         string count = $$"""{"name":"{{_name}}","key":"ann-1"}""";
         Assert.Equal(1, (int)(await _ann.CallAsync("increment_counter", count))["value"]!);
@@ -199,7 +201,7 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     [InlineData("enqueue_message", """{"queue":null,"body":"x"}""", "queue")]
     [InlineData("read_note", """{"name":"a","version":0}""", "version")]
     [InlineData("break_lock", """{"name":"a"}""", "tool")]
-    public async Task Bad_input_is_refused_and_says_what_is_wrong(string tool, string arguments, params string[] members)
+    public async Task Invalid_arguments_are_rejected_with_an_explanation(string tool, string arguments, params string[] members)
     {
         JsonObject refused = await _ann.RefusedAsync(tool, arguments, "invalid-request");
 
@@ -212,22 +214,23 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     private async Task<int> CountWaitersAsync() =>
         (int)(await _ann.CallAsync("list_locks", $$"""{"prefix":"{{_name}}"}"""))["items"]![0]!["queueLength"]!;
 
-    private async Task<HttpResponseMessage> SendAsync(string message, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendAsync(string message, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/mcp")
         {
             Content = new StringContent(message, null, "application/json"),
         };
         request.Headers.Add("Accept", "application/json, text/event-stream");
-        return await fixture.Service.Http.SendAsync(request, cancellation);
+        return await fixture.Service.Http.SendAsync(request, cancellationToken);
     }
 }
 
-/// <summary>A service that ends tells agents that wait.</summary>
+/// <summary>Waiting agents are notified when the service shuts down.</summary>
+[Trait("Category", "Integration")]
 public sealed class AgentShutdownTests() : ClusterTests(1)
 {
     [Fact]
-    public async Task An_agent_that_waits_is_told_that_nothing_was_done()
+    public async Task Waiting_agent_gets_a_draining_error_on_shutdown()
     {
         await using Agent agent = await Agent.ConnectAsync(Cluster.One);
         (await Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
@@ -236,11 +239,11 @@ public sealed class AgentShutdownTests() : ClusterTests(1)
             """{"name":"a","owner":"ann","purpose":"tests","waitMs":50000}""",
             "draining"
         );
-        await Eventually.TrueAsync("one waits", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
+        await Eventually.TrueAsync("one client is waiting", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
 
         await Cluster.One.TerminateAsync();
 
-        await Eventually.CompletesAsync("the agent is told", waiting);
+        await Eventually.CompletesAsync("the agent gets an error", waiting);
         Assert.Equal(0, await Eventually.CompletesAsync("the service ends", Cluster.One.Exited));
     }
 }

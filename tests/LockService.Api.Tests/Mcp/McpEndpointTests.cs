@@ -6,15 +6,15 @@ using Xunit;
 
 namespace LockService.Api.Tests.Mcp;
 
-/// <summary>What clients rely on: the list of tools, and the plain protocol.</summary>
+/// <summary>The MCP tool list and the raw protocol.</summary>
 [Collection(SharedService.Name)]
 public sealed class McpEndpointTests(ServiceFixture fixture)
 {
     private static readonly (string Name, string Value) s_accept = ("Accept", "application/json, text/event-stream");
 
-    /// <summary>People write names of tools into settings and instructions. Whoever changes one must know that.</summary>
+    /// <summary>Users write tool names into their settings and prompts, so renaming a tool is a breaking change.</summary>
     [Fact]
-    public async Task The_tools_are_these()
+    public async Task Tool_names_are_stable()
     {
         await using Agent agent = await Agent.ConnectAsync(fixture.Service);
 
@@ -50,7 +50,7 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task One_request_without_a_session_calls_a_tool()
+    public async Task Tool_can_be_called_in_one_request_without_a_session()
     {
         string name = $"plain-{Guid.NewGuid():n}";
         string call =
@@ -67,7 +67,7 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_tool_can_be_called_through_a_socket_too()
+    public async Task Tool_can_be_called_over_a_WebSocket()
     {
         using SocketClient socket = await SocketClient.ConnectAsync(fixture.Service.Address);
 
@@ -79,7 +79,7 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task What_is_no_message_is_refused()
+    public async Task Malformed_message_is_rejected()
     {
         Caller caller = fixture.Caller;
 
@@ -105,15 +105,15 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     }
 }
 
-/// <summary>Agents may do what their keys allow, by the names of what they use.</summary>
+/// <summary>Tool calls are subject to the permissions of the agent's credential.</summary>
 [Collection(SharedKeyedService.Name)]
 public sealed class McpPermissionTests(KeyedService service)
 {
     [Fact]
-    public async Task A_tool_needs_the_permission_of_the_request_that_it_makes()
+    public async Task Tool_needs_the_permission_of_its_API_request()
     {
         TestKey key = (await service.AddAsync(("agents", ["use locks/agents.*", "read config/agents.*"])))[0];
-        await using Agent agent = await Agent.ConnectAsync(service.Process, key.Text);
+        await using Agent agent = await Agent.ConnectAsync(service.Instance, key.Text);
 
         await agent.CallAsync("acquire_lock", """{"name":"agents.repo","owner":"ann","purpose":"tests"}""");
         JsonObject other = await agent.RefusedAsync("acquire_lock", """{"name":"payroll","owner":"ann","purpose":"tests"}""", "forbidden");
@@ -124,10 +124,10 @@ public sealed class McpPermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task A_token_counts_for_the_request_of_a_tool_too()
+    public async Task Token_authenticates_tool_calls()
     {
         string token = service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "use:counters/ada.*").Value.Split(' ')[1];
-        await using Agent agent = await Agent.ConnectAsync(service.Process, token);
+        await using Agent agent = await Agent.ConnectAsync(service.Instance, token);
 
         await agent.CallAsync("increment_counter", """{"name":"ada.builds"}""");
         JsonObject other = await agent.RefusedAsync("increment_counter", """{"name":"builds"}""", "forbidden");
@@ -136,7 +136,7 @@ public sealed class McpPermissionTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Without_a_key_nobody_gets_in() =>
+    public async Task Request_without_a_key_is_rejected() =>
         (
             await service.Nobody.PostAsync(
                 "/mcp",

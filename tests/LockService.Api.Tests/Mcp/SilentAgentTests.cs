@@ -14,19 +14,19 @@ public sealed class SilentAgentTests
         """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read_note","arguments":{"name":"large"}}}""";
 
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task What_an_agent_does_not_read_counts_like_all_that_is_not_read()
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Unread_tool_results_count_toward_the_unread_response_limit()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxUnreadMegabytes=8");
-        // Each of its characters takes several bytes in an answer.
+        await using InProcessService service = await InProcessService.StartAsync("MaxUnreadMegabytes=8");
+        // Each quote is escaped to several bytes in the response.
         (
             await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))
         ).Expect(201);
         List<TcpClient> silent = [];
 
-        await Eventually.TrueAsync("there is too much to read", async () =>
+        await Eventually.TrueAsync("the limit on unread bytes is reached", async () =>
         {
-            silent.Add(await AskAsync(service.Process.Address));
+            silent.Add(await AskAsync(service.Address));
             return (await service.Caller.PostAsync("/v1/queues/a/dequeue")).Status == HttpStatusCode.TooManyRequests;
         });
 
@@ -34,10 +34,14 @@ public sealed class SilentAgentTests
     }
 
     [Fact]
-    public async Task Many_agents_who_read_a_long_note_at_once_do_not_use_up_the_memory()
+    [Trait("Category", "Long")]
+    public async Task Many_concurrent_reads_of_a_large_note_do_not_exhaust_memory()
     {
-        // Its 384 MiB have room for all answers of some 3 MB, however slowly they are read, and for the 150 MB that it takes to make one, but not three at the same time.
-        await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x18000000"], ["MaxUnreadMegabytes=512"]);
+        // A heap of 384 MiB fits all the unread 3 MB responses plus the 150 MB needed to build one, but not three being built at once.
+        await using StandaloneService service = await StandaloneService.StartAsync(
+            ["DOTNET_GCHeapHardLimit=0x18000000"],
+            ["MaxUnreadMegabytes=512"]
+        );
         (
             await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))
         ).Expect(201);
@@ -47,16 +51,16 @@ public sealed class SilentAgentTests
         Assert.All(answers, answer => Assert.True(answer.Length > 1_000_000, answer));
     }
 
-    /// <summary>The package keeps a message until it is answered.</summary>
+    /// <summary>The MCP library keeps a message in memory until it has responded.</summary>
     [Fact]
-    public async Task A_long_message_is_answered_at_once()
+    public async Task Call_in_a_large_message_does_not_wait()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync();
+        await using InProcessService service = await InProcessService.StartAsync();
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
         string call =
             $$"""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"_meta":{"x":"{{new string('x', 100_000)}}"},"name":"acquire_lock","arguments":{"name":"a","owner":"b","purpose":"c","waitMs":600000} } }""";
 
-        string answer = await Eventually.CompletesAsync("there is an answer", ReadAsync(service.Process.Http, call));
+        string answer = await Eventually.CompletesAsync("a response arrives", ReadAsync(service.Http, call));
 
         Assert.Contains("lock-held", answer, StringComparison.Ordinal);
     }

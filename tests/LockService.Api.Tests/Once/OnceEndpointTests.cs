@@ -2,14 +2,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Once;
 
-/// <summary>Values that one computes for all, as the contract shows them.</summary>
+/// <summary>The HTTP contract of single-flight values.</summary>
 [Collection(SharedService.Name)]
 public sealed class OnceEndpointTests(ServiceFixture fixture)
 {
     private readonly string _key = $"value-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task The_first_caller_is_the_loader_and_all_others_get_what_it_publishes()
+    public async Task First_client_becomes_the_loader_and_the_others_get_its_value()
     {
         Answer loader = (await GetAsync("""{"ttlMs":60000}""")).Expect(200);
         Task<Answer> waiting = GetAsync("""{"waitMs":600000}""");
@@ -46,7 +46,7 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_loader_renews_and_gives_up_and_a_removal_ends_its_lease()
+    public async Task Loader_can_renew_and_release_and_invalidation_ends_its_lease()
     {
         string first = (await GetAsync()).Expect(200).Text("leaseId");
         Assert.Equal(90_000, (await PostAsync("renew", $$"""{"leaseId":"{{first}}","ttlMs":90000}""")).Expect(200).Number("ttlMs"));
@@ -64,7 +64,7 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
     [InlineData("""{"value":1}""", "leaseId")]
     [InlineData("""{"leaseId":"x"}""", "value")]
     [InlineData("""{"leaseId":"x","value":1,"ttlMs":0}""", "ttlMs")]
-    public async Task Bad_input_is_refused(string body, string member)
+    public async Task Invalid_request_is_rejected(string body, string member)
     {
         Answer refused = await PutAsync(body);
 

@@ -4,9 +4,8 @@ using Xunit;
 
 namespace LockService.Api.Tests.OpenApi;
 
-/// <summary>The document says what the service does, and the committed one is the generated one.</summary>
-[Collection(SharedService.Name)]
-public sealed class ContractDocumentTests(ServiceFixture fixture)
+/// <summary>The OpenAPI document matches the service's behavior, and the committed copy is up to date.</summary>
+public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixture<ServiceFixture>
 {
     private static readonly string[] s_unlisted = ["/openapi.yaml", "/openapi.json", "/swagger/index.html"];
 
@@ -27,9 +26,9 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_reference_is_made_of_the_document()
+    public async Task Reference_pages_match_the_document()
     {
-        string folder = Repository.File("docs/reference");
+        string folder = Repository.File("docs/reference/api");
         IReadOnlyDictionary<string, string> pages = new ReferencePages(await DocumentAsync()).Write();
         if (Environment.GetEnvironmentVariable("UPDATE_OPENAPI") == "1")
         {
@@ -41,14 +40,14 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         var committed = Directory.GetFiles(folder).ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
         Assert.True(
             committed.Count == pages.Count && pages.All(page => committed.GetValueOrDefault(page.Key) == page.Value),
-            "docs/reference is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files."
+            "docs/reference/api is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files."
         );
     }
 
     [Theory]
     [InlineData("/openapi.yaml")]
     [InlineData("/openapi.json")]
-    public async Task HEAD_answers_like_GET_without_the_document(string path)
+    public async Task HEAD_matches_GET_without_returning_the_document(string path)
     {
         Answer head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
 
@@ -57,7 +56,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Every_route_answers_its_example_as_documented()
+    public async Task Every_example_request_gets_its_documented_response()
     {
         foreach ((string method, string path, JsonObject operation) in await OperationsAsync())
         {
@@ -67,13 +66,13 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
 
             Assert.True(
                 operation["responses"]!.AsObject().ContainsKey($"{(int)answer.Status}") && (int)answer.Status < 500,
-                $"{method} {path} answered {answer}"
+                $"{method} {path} returned {answer}"
             );
         }
     }
 
     [Fact]
-    public async Task Everything_is_explained_and_has_examples()
+    public async Task Every_operation_and_field_has_a_description_and_examples_exist()
     {
         foreach ((string method, string path, JsonObject operation) in await OperationsAsync())
         {
@@ -98,6 +97,22 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
+    public async Task Every_read_that_takes_If_None_Match_documents_304()
+    {
+        JsonObject[] conditionalReads =
+        [
+            .. (await OperationsAsync())
+                .Where(one =>
+                    one.Method == "GET" && one.Operation["parameters"]?.AsArray().Any(p => (string)p!["name"]! == "If-None-Match") == true
+                )
+                .Select(one => one.Operation),
+        ];
+
+        Assert.NotEmpty(conditionalReads);
+        Assert.All(conditionalReads, operation => Assert.True(operation["responses"]!.AsObject().ContainsKey("304")));
+    }
+
+    [Fact]
     public async Task Numbers_in_the_document_are_integers_with_a_format()
     {
         JsonObject schemas = (await DocumentAsync())["components"]!["schemas"]!.AsObject();
@@ -114,7 +129,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Every_command_takes_null_for_what_may_be_left_out()
+    public async Task Every_request_accepts_null_for_optional_fields()
     {
         JsonObject document = await DocumentAsync();
         int nulls = 0;
@@ -135,22 +150,22 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
                     || (path, member) is ("/v1/schedules/{name}", "cron") or ("/v1/rate-limits/{name}/take", "windowMs")
                 )
                 {
-                    // Of some of this command's members none is required, but one of them is.
+                    // This request has no required field, but needs one of several.
                     continue;
                 }
 
                 Answer answer = await fixture.Caller.SendAsync(new HttpMethod(method), Instantiate(path, operation), body.ToJsonString());
 
-                Assert.True((int)answer.Status is not 400 and < 500, $"{method} {path} with {body.ToJsonString()} answered {answer}");
+                Assert.True((int)answer.Status is not 400 and < 500, $"{method} {path} with {body.ToJsonString()} returned {answer}");
                 nulls++;
             }
         }
 
-        Assert.True(nulls >= 30, $"only {nulls} members were null");
+        Assert.True(nulls >= 30, $"only {nulls} fields were null");
     }
 
     [Fact]
-    public async Task What_callers_may_leave_out_may_be_null_and_has_no_default_that_clients_would_send()
+    public async Task Optional_fields_are_nullable_and_have_no_schema_default()
     {
         JsonObject document = await DocumentAsync();
         foreach ((_, string path, JsonObject operation) in await OperationsAsync())
@@ -172,7 +187,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Clients_find_each_operation_once_locks_first_and_the_common_refusal_before_the_rare_ones()
+    public async Task Operations_appear_once_with_locks_first_and_common_errors_before_rare_ones()
     {
         IReadOnlyList<(string Method, string Path, JsonObject Operation)> operations = await OperationsAsync();
 
@@ -185,7 +200,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_example_of_a_problem_is_one_of_that_kind_and_status()
+    public async Task Problem_examples_have_the_right_code_and_status()
     {
         JsonObject document = await DocumentAsync();
         int examples = 0;
@@ -211,7 +226,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Each_problem_that_an_operation_answers_is_a_type_with_a_constant_code()
+    public async Task Each_problem_has_a_schema_with_a_constant_code()
     {
         JsonObject document = await DocumentAsync();
         int problems = 0;
@@ -276,7 +291,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Executing_the_acquire_example_gives_a_lock_for_which_the_token_rises()
+    public async Task Acquire_example_succeeds_with_increasing_fencing_tokens()
     {
         (string _, string path, JsonObject operation) = (await OperationsAsync()).Single(operation =>
             operation.Path == "/v1/locks/{name}/acquire"
@@ -292,7 +307,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_page_and_the_documents_are_served_without_help_from_outside()
+    public async Task Swagger_UI_and_the_documents_need_no_external_resources()
     {
         foreach (string path in s_unlisted)
         {
@@ -320,11 +335,11 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     private static JsonObject? SchemaOfBody(JsonObject document, JsonObject operation) =>
         operation["requestBody"]?["content"]!["application/json"]!["schema"] is { } schema ? Follow(document, schema) : null;
 
-    /// <summary>The members of a schema; of one that is made of several, those of the last, which are its own.</summary>
+    /// <summary>Returns a schema's own properties, which for an allOf schema are those of its last part.</summary>
     private static JsonObject PropertiesOf(JsonNode schema) =>
         (schema["properties"] ?? schema["allOf"]?.AsArray()[^1]!["properties"])?.AsObject() ?? new JsonObject();
 
-    /// <summary>What a reference stands for, or the node itself.</summary>
+    /// <summary>Resolves a reference, and returns any other node unchanged.</summary>
     private static JsonObject Follow(JsonObject document, JsonNode node) =>
         (
             node["$ref"] is { } reference

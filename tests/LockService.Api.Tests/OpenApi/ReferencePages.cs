@@ -5,12 +5,12 @@ using System.Text.RegularExpressions;
 
 namespace LockService.Api.Tests.OpenApi;
 
-/// <summary>Writes the pages of docs/reference: one for each tag of the contract document, and one that lists all operations.</summary>
+/// <summary>Generates the pages in docs/reference/api: one per OpenAPI tag, and an index of all operations.</summary>
 internal sealed partial class ReferencePages(JsonObject document)
 {
-    private const string Notice = "<!-- Made from openapi.yaml by ContractDocumentTests. -->\n";
+    private const string Notice = "<!-- Generated from openapi.yaml by ContractDocumentTests. -->\n";
 
-    /// <summary>Problems that any request can have; only the first page names them.</summary>
+    /// <summary>Errors that any request can return. Only the index lists them.</summary>
     private static readonly string[] s_general =
     [
         "unauthenticated",
@@ -24,38 +24,42 @@ internal sealed partial class ReferencePages(JsonObject document)
 
     private static readonly JsonSerializerOptions s_indented = new() { WriteIndented = true };
 
-    /// <summary>Where a resource is explained, if that page is not called like it.</summary>
+    /// <summary>The page in docs/ that explains a tag, unless it is the guide of the same name.</summary>
     private static readonly Dictionary<string, string> s_guides = new()
     {
-        ["configuration"] = "shared-config",
-        ["idempotency"] = "errors",
-        ["dapr"] = "coming-from",
-        ["service"] = "operations",
+        ["configuration"] = "guides/shared-config",
+        ["elections"] = "guides/leader-election",
+        ["leases"] = "concepts/leases",
+        ["idempotency"] = "guides/errors-and-retries",
+        ["dapr"] = "guides/migrating",
+        ["service"] = "operations/runbook",
     };
 
     private readonly Dictionary<string, StringBuilder> _pages = [];
 
-    /// <summary>Objects that a page has named and not explained yet.</summary>
+    /// <summary>The types that the current page has referenced but not yet described.</summary>
     private readonly Queue<string> _toExplain = [];
 
-    /// <returns>The pages by their names.</returns>
+    /// <returns>The pages' contents by file name.</returns>
     internal IReadOnlyDictionary<string, string> Write()
     {
         StringBuilder index = NewPage("README.md", "HTTP reference")
             .Append(
-                "Every operation with its members, defaults, ranges and problems. The service has the same as [OpenAPI](../../openapi.yaml) at `/openapi.yaml`, and to try out at `/swagger`.\n\n"
+                "Every operation with its fields, defaults, ranges and errors. The service also serves this reference as an [OpenAPI document](../../../openapi.yaml) at `/openapi.yaml`, and in Swagger UI at `/swagger`.\n\n"
             )
             .Append(
-                "- Durations are integers in milliseconds, times are RFC 3339 in UTC.\n- `null` is as good as left out. Members that are not listed are refused.\n"
+                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected.\n"
             )
-            .Append($"- Any request can also have the problems {string.Join(", ", s_general.Select(Link))}.\n");
+            .Append($"- Any request can also fail with {string.Join(", ", s_general.Select(Link))}.\n");
         foreach (JsonObject tag in document["tags"]!.AsArray().Select(tag => tag!.AsObject()))
         {
             string name = (string)tag["name"]!;
             string slug = Slug(name);
-            index.Append($"\n## {name}\n| | |\n|---|---|\n");
+            index.Append($"\n## {name}\n| Operation | Route |\n|---|---|\n");
             StringBuilder page = NewPage($"{slug}.md", $"{name}: reference")
-                .Append($"{tag["description"]} Examples are in the [guide](../{s_guides.GetValueOrDefault(slug, slug)}.md).\n");
+                .Append(
+                    $"{tag["description"]} Examples are in the [guide](../../{s_guides.GetValueOrDefault(slug, $"guides/{slug}")}.md).\n"
+                );
             foreach ((string route, JsonObject operation) in Operations(name))
             {
                 string summary = (string)operation["summary"]!;
@@ -104,7 +108,7 @@ internal sealed partial class ReferencePages(JsonObject document)
             {
                 AddInputs(
                     page,
-                    "Member of the request",
+                    "Request field",
                     Members(schema)
                         .Select(member =>
                             ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))
@@ -115,7 +119,7 @@ internal sealed partial class ReferencePages(JsonObject document)
             page.Append($"\n```json\n{body["example"]!.ToJsonString(s_indented)}\n```\n");
         }
 
-        AddAnswers(page, operation["responses"]!.AsObject());
+        AddResponses(page, operation["responses"]!.AsObject());
     }
 
     private void AddInputs(
@@ -124,7 +128,7 @@ internal sealed partial class ReferencePages(JsonObject document)
         IEnumerable<(string Name, JsonObject Schema, string Meaning, bool IsRequired)> inputs
     )
     {
-        page.Append($"\n| {title} | Type | Default | |\n|---|---|---|---|\n");
+        page.Append($"\n| {title} | Type | Default | Description |\n|---|---|---|---|\n");
         foreach ((string name, JsonObject schema, string meaning, bool isRequired) in inputs)
         {
             Match written = Default().Match(meaning);
@@ -136,19 +140,19 @@ internal sealed partial class ReferencePages(JsonObject document)
         }
     }
 
-    private void AddAnswers(StringBuilder page, JsonObject answers)
+    private void AddResponses(StringBuilder page, JsonObject answers)
     {
         foreach ((string status, JsonNode? answer) in answers.Where(answer => answer.Key[0] is '2' or '3'))
         {
             if (answer!["content"]?["application/json"]?["schema"] is { } schema)
             {
-                page.Append($"\nAnswer: `{status}`\n");
+                page.Append($"\nResponse: `{status}`\n");
                 AddOutputs(page, Follow(schema));
             }
             else
             {
                 page.Append(
-                    $"\nAnswer: `{status}`{(answer["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n"
+                    $"\nResponse: `{status}`{(answer["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n"
                 );
             }
         }
@@ -163,7 +167,7 @@ internal sealed partial class ReferencePages(JsonObject document)
         ];
         if (problems.Length > 0)
         {
-            page.Append($"\nProblems: {string.Join(", ", problems.Select(Link))}\n");
+            page.Append($"\nErrors: {string.Join(", ", problems.Select(Link))}\n");
         }
     }
 
@@ -171,18 +175,16 @@ internal sealed partial class ReferencePages(JsonObject document)
     {
         if (Members(schema).Any())
         {
-            page.Append("\n| Member | Type | |\n|---|---|---|\n");
+            page.Append("\n| Field | Type | Description |\n|---|---|---|\n");
         }
 
         foreach ((string name, JsonNode? member) in Members(schema))
         {
-            page.Append(
-                $"| `{name}` | {TypeOf(member!)}{(IsRequired(schema, name) ? "" : ", not always there")} | {Cell(Meaning(member!))} |\n"
-            );
+            page.Append($"| `{name}` | {TypeOf(member!)}{(IsRequired(schema, name) ? "" : ", optional")} | {Cell(Meaning(member!))} |\n");
         }
     }
 
-    /// <summary>Explains what the page has named, and what that names.</summary>
+    /// <summary>Describes the types that the page references, recursively.</summary>
     private void AddTypes(StringBuilder page)
     {
         if (_toExplain.Count > 0)
@@ -201,7 +203,7 @@ internal sealed partial class ReferencePages(JsonObject document)
                 {
                     AddInputs(
                         page,
-                        "Member",
+                        "Field",
                         Members(schema)
                             .Select(member =>
                                 ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))
@@ -260,7 +262,7 @@ internal sealed partial class ReferencePages(JsonObject document)
             var (min, max) => $", {min} to {max}{unit}",
         };
 
-    /// <summary>The codes of problems that an answer can have, wherever it says so.</summary>
+    /// <summary>Collects the error codes that a response can have, following references.</summary>
     private IEnumerable<string> Codes(JsonNode node, HashSet<string> followed)
     {
         if (node is JsonObject known && known["$ref"] is { } reference)
@@ -281,14 +283,14 @@ internal sealed partial class ReferencePages(JsonObject document)
         return own.Concat(parts.OfType<JsonNode>().SelectMany(part => Codes(part, followed)));
     }
 
-    /// <summary>The members of a schema, also of one that is made of several.</summary>
+    /// <summary>Returns a schema's properties, including those of all its allOf parts.</summary>
     private IEnumerable<KeyValuePair<string, JsonNode?>> Members(JsonObject schema) =>
         schema["allOf"] is JsonArray parts ? parts.SelectMany(part => Members(Follow(part!))) : schema["properties"]?.AsObject() ?? [];
 
     private static bool IsRequired(JsonObject schema, string member) =>
         schema["required"] is JsonArray names && names.Any(name => (string)name! == member);
 
-    private static string Link(string code) => $"[`{code}`](../troubleshooting.md#{code})";
+    private static string Link(string code) => $"[`{code}`](../../operations/troubleshooting.md#{code})";
 
     private static string Meaning(JsonNode schema) => (string?)schema["description"] ?? "";
 
@@ -301,7 +303,7 @@ internal sealed partial class ReferencePages(JsonObject document)
 
     private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal).Trim();
 
-    /// <summary>As GitHub makes it of a heading.</summary>
+    /// <summary>Returns the anchor that GitHub generates for a heading.</summary>
     private static string Slug(string heading) => NotInSlug().Replace(heading.ToLowerInvariant(), "").Replace(' ', '-');
 
     [GeneratedRegex(@"\s*Default: (.+?)\.$")]

@@ -3,14 +3,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Queues;
 
-/// <summary>What operators do with messages and queues, as the contract shows it.</summary>
+/// <summary>The HTTP contract of the endpoints that manage messages and queues.</summary>
 [Collection(SharedService.Name)]
 public sealed class MessageEndpointTests(ServiceFixture fixture)
 {
     private readonly string _queue = $"/v1/queues/queue-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_message_tells_who_got_it_and_why_it_came_back()
+    public async Task Message_shows_its_consumers_and_nack_reasons()
     {
         string id = await EnqueueAsync("""{"body":{"a":1},"groupId":"order 7"}""");
         string lease = await DequeueAsync("""{"owner":"mailer-2"}""");
@@ -29,7 +29,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
             ("nacked", "mailer-2", "no such address\n  at Mailer"),
             ((string)delivery["ended"]!, (string)delivery["owner"]!, (string)delivery["reason"]!)
         );
-        // The list shows the same.
+        // The list has the same history.
         Assert.Equal(
             found.Json["deliveries"]!.ToJsonString(),
             (await fixture.Caller.GetAsync($"{_queue}/messages?state=delayed")).Json["items"]![0]!["deliveries"]!.ToJsonString()
@@ -37,7 +37,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_is_changed_and_removed_unless_a_consumer_has_it()
+    public async Task Message_can_be_changed_and_deleted_unless_it_is_leased()
     {
         string id = await EnqueueAsync("""{"body":1,"delayMs":600000}""");
         Answer now = (await ChangeAsync(id, """{"delayMs":0}""")).Expect(200);
@@ -60,7 +60,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_key_belongs_to_one_message()
+    public async Task Idempotency_key_cannot_be_reused_for_another_message()
     {
         (string one, string two) = (await EnqueueAsync("""{"body":1}"""), await EnqueueAsync("""{"body":2}"""));
         (await RemoveAsync(one, "", ("Idempotency-Key", "k"))).Expect(204);
@@ -85,7 +85,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Only_the_named_dead_letters_are_put_back()
+    public async Task Redrive_requeues_only_the_named_dead_letters()
     {
         (await fixture.Caller.SendAsync(HttpMethod.Put, _queue, """{"maxDeliveries":1}""")).Expect(200);
         string[] ids = [await EnqueueAsync("""{"body":1}"""), await EnqueueAsync("""{"body":2}"""), await EnqueueAsync("""{"body":3}""")];
@@ -106,7 +106,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_follows_a_queue_is_told_of_its_dead_letters_however_they_were_lost()
+    public async Task Queue_stream_reports_dead_letters_from_both_nack_and_expiry()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{_queue}/events");
         Assert.Equal(0, (int)(await events.NextAsync()).Data["deadLettered"]!);
@@ -124,7 +124,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_paused_queue_says_so()
+    public async Task Paused_queue_is_reported_as_paused()
     {
         (await PostAsync("pause", null)).ExpectProblem(404, "not-found");
         await EnqueueAsync("""{"body":1}""");
@@ -157,7 +157,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     [InlineData("POST", "enqueue", """{"body":1,"delayMs":1000,"ttlMs":999}""", "ttlMs")]
     [InlineData("POST", "enqueue", """{"messages":[{"body":1,"groupId":"a\nb"}]}""", "messages[0].groupId")]
     [InlineData("POST", "enqueue", """{"groupId":"a","messages":[{"body":1}]}""", "groupId")]
-    public async Task What_makes_no_sense_is_refused(string method, string path, string? json, string member)
+    public async Task Invalid_request_is_rejected(string method, string path, string? json, string member)
     {
         (await fixture.Caller.SendAsync(new HttpMethod(method), path.Length == 0 ? _queue : $"{_queue}/{path}", json))
             .ExpectProblem(400, "invalid-request")
@@ -186,7 +186,7 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
 
     private async Task<string> EnqueueAsync(string json) => (await PostAsync("enqueue", json)).Expect(201).Text("messageId");
 
-    /// <summary>The lease of the one message that is ready.</summary>
+    /// <summary>Dequeues the only ready message and returns its lease id.</summary>
     private async Task<string> DequeueAsync(string json) =>
         (string)Assert.Single((await PostAsync("dequeue", json)).Expect(200).Json["messages"]!.AsArray())!["leaseId"]!;
 }

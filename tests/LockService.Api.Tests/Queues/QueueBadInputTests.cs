@@ -3,7 +3,9 @@ using Xunit;
 
 namespace LockService.Api.Tests.Queues;
 
-/// <summary>What a queue refuses on each of its routes: the wrong member is named, and nothing is done. More of it is in <see cref="Requests.BadInputTests"/>.</summary>
+/// <summary>
+/// Each queue route rejects invalid input, names the field and changes nothing. See also <see cref="Requests.BadInputTests"/>.
+/// </summary>
 [Collection(SharedService.Name)]
 public sealed class QueueBadInputTests(ServiceFixture fixture)
 {
@@ -36,7 +38,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("redrive", "max", """{"max":0}""")]
     [InlineData("redrive", "max", """{"max":1000001}""")]
     [InlineData("redrive", "limit", """{"limit":1}""")]
-    public async Task A_member_that_is_wrong_is_named(string command, string member, string json) =>
+    public async Task Invalid_field_is_named(string command, string member, string json) =>
         await RefusedAsync(await fixture.Caller.PostAsync($"{_queue}/{command}", json), member);
 
     [Theory]
@@ -47,7 +49,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("deduplicationWindowMs", """{"deduplicationWindowMs":999}""")]
     [InlineData("deduplicationWindowMs", """{"deduplicationWindowMs":3600001}""")]
     [InlineData("maxSize", """{"maxSize":1}""")]
-    public async Task A_setting_that_is_wrong_is_named(string member, string json) =>
+    public async Task Invalid_setting_is_named(string member, string json) =>
         await RefusedAsync(await fixture.Caller.SendAsync(HttpMethod.Put, _queue, json), member);
 
     [Theory]
@@ -56,7 +58,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("ack", "leaseIds", 101)]
     [InlineData("nack", "leaseIds", 101)]
     [InlineData("extend", "leaseIds", 101)]
-    public async Task A_request_about_none_or_more_than_100_is_refused(string command, string member, int count)
+    public async Task Batch_of_zero_or_more_than_100_is_rejected(string command, string member, int count)
     {
         string item = member == "messages" ? """{"body":1}""" : "\"x\"";
 
@@ -70,7 +72,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task One_hundred_messages_are_taken_and_acknowledged_at_once()
+    public async Task Batch_of_100_messages_is_dequeued_and_acknowledged()
     {
         string messages = string.Join(
             ',',
@@ -92,7 +94,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_of_several_that_has_more_than_256_KiB_is_too_large_and_named()
+    public async Task Batch_message_over_256_KiB_is_too_large_and_is_named()
     {
         string text = new('x', 256 * 1024);
 
@@ -122,11 +124,11 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     [InlineData("limit=1001", "limit")]
     [InlineData("limit=x", "limit")]
     [InlineData("after=0123456789abcdef-0", "after")]
-    public async Task A_wrong_question_is_refused(string query, string parameter) =>
+    public async Task Invalid_query_is_rejected(string query, string parameter) =>
         await RefusedAsync(await fixture.Caller.GetAsync($"{_queue}/messages?{query}"), parameter);
 
     [Fact]
-    public async Task Settings_under_a_key_are_set_once()
+    public async Task Settings_with_an_idempotency_key_are_applied_once()
     {
         await SetAsync("""{"maxLength":5}""", "k");
         await SetAsync("""{"maxLength":7}""", "another");
@@ -140,7 +142,7 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
             (await fixture.Caller.SendAsync(HttpMethod.Put, _queue, json, ("Idempotency-Key", key))).Expect(200);
     }
 
-    /// <summary>Nothing was done: there is no such queue yet.</summary>
+    /// <summary>Asserts the error, and that the queue was not created.</summary>
     private async Task RefusedAsync(Answer answer, string member, int status = 400, string code = "invalid-request")
     {
         answer.ExpectProblem(status, code).ExpectErrors(member);

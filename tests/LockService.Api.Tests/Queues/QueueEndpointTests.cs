@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Queues;
 
-/// <summary>Queues as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of queues. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public class QueueEndpointTests(ServiceFixture fixture)
 {
@@ -20,7 +20,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Several_messages_get_ids_in_order_and_leave_in_that_order()
+    public async Task Batch_gets_ids_in_order_and_is_delivered_in_that_order()
     {
         Answer answer = await EnqueueAsync("""{"messages":[{"body":1},{"body":2},{"body":3}]}""");
 
@@ -34,7 +34,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_body_that_is_null_is_none_beside_several_messages()
+    public async Task Null_body_next_to_messages_counts_as_omitted()
     {
         (await EnqueueAsync("""{"body":null,"priority":0,"ttlMs":null,"messages":[{"body":1}]}""")).Expect(201);
 
@@ -46,7 +46,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     [InlineData("\"\\u00e9\"")]
     [InlineData("1.000000000000000000000000000001")]
     [InlineData("""{ "b" : [ 1 , {} ], "a" : false }""")]
-    public async Task A_body_comes_out_as_it_went_in(string body)
+    public async Task Message_body_is_preserved_exactly(string body)
     {
         (await EnqueueAsync($$"""{"body":{{body}}}""")).Expect(201);
 
@@ -66,7 +66,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_has_the_contracts_shape()
+    public async Task Dequeued_message_has_the_documented_fields()
     {
         await EnqueueAsync("""{"body":1}""");
 
@@ -94,16 +94,16 @@ public class QueueEndpointTests(ServiceFixture fixture)
 
         await EnqueueAsync("""{"body":"late"}""");
 
-        Assert.Equal("late", (string)Assert.Single(await Eventually.CompletesAsync("the message comes", waiting))["body"]!);
+        Assert.Equal("late", (string)Assert.Single(await Eventually.CompletesAsync("the message is delivered", waiting))["body"]!);
     }
 
     [Fact]
-    public async Task A_message_that_is_acknowledged_never_comes_back()
+    public async Task Acknowledged_message_is_not_redelivered()
     {
         await EnqueueAsync("""{"body":1}""");
         string lease = "";
 
-        await Eventually.TrueAsync("it is acknowledged before its lease ends", async () =>
+        await Eventually.TrueAsync("the message is acknowledged before its lease expires", async () =>
         {
             lease = (string)Assert.Single(await DequeueAsync("""{"leaseMs":500,"waitMs":30000}"""))["leaseId"]!;
             return (await AckAsync(lease)).Body == """{"acked":1,"lost":[]}""";
@@ -114,7 +114,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_whose_lease_ends_comes_back()
+    public async Task Message_is_redelivered_when_its_lease_expires()
     {
         await EnqueueAsync("""{"body":1}""");
         string first = (string)Assert.Single(await DequeueAsync("""{"leaseMs":500}"""))["leaseId"]!;
@@ -141,7 +141,7 @@ public class QueueEndpointTests(ServiceFixture fixture)
     [InlineData("x")]
     [InlineData("../../locks/a")]
     [InlineData("\u00e9")]
-    public async Task A_lease_that_never_was_is_lost(string lease) => (await AckAsync(lease)).ExpectProblem(410, "lease-lost");
+    public async Task Unknown_lease_id_returns_lease_lost(string lease) => (await AckAsync(lease)).ExpectProblem(410, "lease-lost");
 
     private Task<Answer> EnqueueAsync(string json) => fixture.Caller.PostAsync($"{_queue}/enqueue", json);
 

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Queues;
 
-/// <summary>What messages and queues can be besides ready, as the contract shows it.</summary>
+/// <summary>The HTTP contract of priorities, delays, expiry, deduplication, dead letters and queue settings.</summary>
 [Collection(SharedService.Name)]
 public sealed class QueueStateTests(ServiceFixture fixture)
 {
     private readonly string _queue = $"/v1/queues/queue-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task Higher_priorities_leave_first_and_within_one_the_order_is_kept()
+    public async Task Messages_are_delivered_by_priority_and_then_in_order()
     {
         (
             await PostAsync(
@@ -24,7 +24,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_delayed_message_is_hidden_and_then_takes_its_old_place()
+    public async Task Delayed_message_is_hidden_and_then_takes_its_original_position()
     {
         string id = (await PostAsync("enqueue", """{"body":1,"delayMs":600000}""")).Expect(201).Text("messageId");
         (await PostAsync("enqueue", """{"body":2}""")).Expect(201);
@@ -37,13 +37,13 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_that_has_had_its_time_is_never_delivered()
+    public async Task Expired_message_is_never_delivered()
     {
-        // However often it is delivered until then, it must not become a dead letter instead.
+        // Disable dead-lettering, so that repeated deliveries before the expiry cannot remove the message.
         (await PutAsync("""{"maxDeliveries":0}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1,"ttlMs":300},{"body":2,"ttlMs":600000}]}""")).Expect(201);
 
-        await Eventually.TrueAsync("the first has had its time", async () =>
+        await Eventually.TrueAsync("the first message has expired", async () =>
         {
             JsonNode message = Assert.Single(await DequeueAsync("""{"leaseMs":500}"""));
             await PostAsync("nack", Leases(message));
@@ -54,7 +54,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_with_the_key_of_an_earlier_one_is_not_put_into_the_queue_within_the_window()
+    public async Task Duplicate_key_within_the_window_is_not_enqueued()
     {
         (await PutAsync("""{"deduplicationWindowMs":1000}""")).Expect(200);
         string first = (await PostAsync("enqueue", """{"body":1,"deduplicationKey":"a"}""")).Expect(201).Text("messageId");
@@ -69,13 +69,13 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Equal(first, ids[0]);
         Assert.Equal(ids[1], ids[2]);
         Assert.Equal([1, 4], Items(await PeekAsync("ready")).Select(Body));
-        await Eventually.TrueAsync("the window is over", async () =>
+        await Eventually.TrueAsync("the deduplication window has elapsed", async () =>
             (await PostAsync("enqueue", """{"body":6,"deduplicationKey":"a"}""")).Expect(201).Text("messageId") != first
         );
     }
 
     [Fact]
-    public async Task A_message_that_is_given_back_is_ready_at_its_place_at_once_or_later()
+    public async Task Nacked_message_returns_to_its_position_immediately_or_after_a_delay()
     {
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
         IReadOnlyList<JsonNode> leased = await DequeueAsync("""{"max":2}""");
@@ -94,7 +94,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_that_is_extended_outlasts_the_time_it_was_granted_for()
+    public async Task Extended_lease_outlasts_its_original_duration()
     {
         (await PostAsync("enqueue", """{"body":1}""")).Expect(201);
         JsonNode message = null!;
@@ -112,7 +112,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_that_was_delivered_too_often_is_a_dead_letter_until_it_is_put_back()
+    public async Task Message_is_dead_lettered_at_max_deliveries_until_it_is_redriven()
     {
         (await PutAsync("""{"maxDeliveries":2}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
@@ -132,7 +132,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_that_ends_for_the_last_time_makes_a_dead_letter_too()
+    public async Task Expiry_of_the_last_delivery_also_dead_letters_the_message()
     {
         (await PutAsync("""{"maxDeliveries":1}""")).Expect(200);
         (await PostAsync("enqueue", """{"body":1}""")).Expect(201);
@@ -142,7 +142,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_queue_takes_no_more_than_its_maximum_and_goes_on_when_there_is_room()
+    public async Task Full_queue_rejects_messages_until_it_has_capacity_again()
     {
         (await PutAsync("""{"maxLength":3}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
@@ -157,7 +157,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Settings_are_shown_and_what_is_left_out_has_its_default()
+    public async Task Omitted_settings_get_their_defaults()
     {
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
 
@@ -178,7 +178,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Settings_are_changed_and_removed_on_conditions()
+    public async Task Queue_update_and_deletion_honor_preconditions()
     {
         string tag = (await PutAsync("""{"maxLength":5}""", ("If-None-Match", "*"))).Expect(200).Headers["ETag"];
         (await PutAsync("""{"maxLength":6}""", ("If-None-Match", "*"))).ExpectProblem(412, "precondition-failed");
@@ -197,7 +197,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Queues_are_listed_by_name_page_by_page_as_each_is_read_by_itself()
+    public async Task Queue_list_is_paginated_and_matches_single_reads()
     {
         string prefix = $"list-{Guid.NewGuid():n}";
         foreach (string end in new[] { "c", "a", "b" })
@@ -217,13 +217,13 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Theory]
     [InlineData("limit=0", "limit")]
     [InlineData("after=.a", "after")]
-    [InlineData("prefix=a%20b", "prefix")]
+    [InlineData("prefix=a*b", "prefix")]
     [InlineData("state=ready", "state")]
-    public async Task A_page_of_queues_that_makes_no_sense_is_refused(string query, string parameter) =>
+    public async Task Invalid_pagination_is_rejected(string query, string parameter) =>
         (await fixture.Caller.GetAsync($"/v1/queues?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(parameter);
 
     [Fact]
-    public async Task Messages_are_shown_page_by_page_with_nothing_that_could_acknowledge_them()
+    public async Task Message_list_is_paginated_and_has_no_lease_ids()
     {
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2},{"body":3,"priority":1},{"body":4}]}""")).Expect(201);
         Assert.Single(await DequeueAsync());
@@ -244,7 +244,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_removed_queue_is_gone_with_its_leases_and_the_next_one_begins_anew()
+    public async Task Deleting_a_queue_ends_its_leases_and_the_next_enqueue_starts_a_new_queue()
     {
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
         JsonNode leased = Assert.Single(await DequeueAsync());
@@ -267,7 +267,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [InlineData("limit=0", "limit")]
     [InlineData("after=../x", "after")]
     [InlineData("prefix=a", "prefix")]
-    public async Task A_wrong_question_is_refused(string query, string parameter) =>
+    public async Task Invalid_query_is_rejected(string query, string parameter) =>
         (await fixture.Caller.GetAsync($"{_queue}/messages?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(parameter);
 
     [Theory]
@@ -275,7 +275,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [InlineData("extend")]
     [InlineData("redrive")]
     [InlineData("")]
-    public async Task Under_a_key_it_is_done_once_and_answered_again(string what)
+    public async Task Retry_with_the_same_key_is_applied_once_and_replayed(string what)
     {
         (await PutAsync("""{"maxDeliveries":1}""")).Expect(200);
         (await PostAsync("enqueue", """{"body":1}""")).Expect(201);
@@ -299,7 +299,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repetition_is_told_what_it_has_set_whatever_others_did_since()
+    public async Task Replay_returns_the_original_settings_despite_later_changes()
     {
         Answer first = (await PutAsync("""{"maxLength":3}""", ("Idempotency-Key", "k"))).Expect(200);
         (await PutAsync("""{"maxLength":9}""")).Expect(200);

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.RateLimits;
 
-/// <summary>Rate limits as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of rate limits. The recipe tests cover the algorithms.</summary>
 [Collection(SharedService.Name)]
 public sealed class RateLimitEndpointTests(ServiceFixture fixture)
 {
     private readonly string _name = $"limit-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task What_is_taken_is_told_in_the_body_and_in_the_draft_standards_headers()
+    public async Task Take_reports_the_remaining_tokens_in_the_body_and_the_RateLimit_headers()
     {
         Answer taken = (await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""")).Expect(200);
 
@@ -23,24 +23,24 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Too_much_is_refused_with_what_is_left_and_when_there_is_enough()
+    public async Task Rejected_take_reports_the_remaining_tokens_and_the_retry_time()
     {
         (await TakeAsync("""{"cost":8,"limit":10,"windowMs":86400000}""")).Expect(200);
 
-        Answer refused = await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""");
+        Answer rejected = await TakeAsync("""{"cost":3,"limit":10,"windowMs":86400000}""");
 
-        refused.ExpectProblem(429, "rate-limited");
-        Assert.Equal((_name, 2), (refused.Text("name"), refused.Number("remaining")));
-        Assert.False((bool)refused.Json["allowed"]!);
-        Assert.InRange(refused.Number("retryAfterMs"), 86_000_000, 86_400_000);
-        Assert.True(refused.Json.ContainsKey("resetMs"));
-        Assert.True(refused.Headers.ContainsKey("Retry-After"));
-        Assert.True(refused.Headers.ContainsKey("RateLimit"));
+        rejected.ExpectProblem(429, "rate-limited");
+        Assert.Equal((_name, 2), (rejected.Text("name"), rejected.Number("remaining")));
+        Assert.False((bool)rejected.Json["allowed"]!);
+        Assert.InRange(rejected.Number("retryAfterMs"), 86_000_000, 86_400_000);
+        Assert.True(rejected.Json.ContainsKey("resetMs"));
+        Assert.True(rejected.Headers.ContainsKey("Retry-After"));
+        Assert.True(rejected.Headers.ContainsKey("RateLimit"));
         Assert.Equal(2, (await TakeAsync("""{"cost":0,"limit":10,"windowMs":86400000}""")).Expect(200).Number("remaining"));
     }
 
     [Fact]
-    public async Task Several_are_taken_from_together_or_not_at_all()
+    public async Task Take_from_several_limits_is_all_or_nothing()
     {
         string other = $"{_name}.other";
         (await fixture.Caller.PostAsync("/v1/rate-limits/take", Both(5))).Expect(200);
@@ -58,7 +58,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_forgotten_limit_is_full()
+    public async Task Reset_makes_the_whole_limit_available()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":86400000}""")).Expect(200);
 
@@ -69,19 +69,19 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task With_a_burst_a_limit_refills_steadily()
+    public async Task Limit_with_a_burst_refills_steadily()
     {
         (await TakeAsync("""{"cost":20,"limit":10,"windowMs":86400000,"burst":20}""")).Expect(200);
 
-        Answer refused = await TakeAsync("""{"limit":10,"windowMs":86400000,"burst":20}""");
+        Answer rejected = await TakeAsync("""{"limit":10,"windowMs":86400000,"burst":20}""");
 
-        refused.ExpectProblem(429, "rate-limited");
-        Assert.InRange(refused.Number("retryAfterMs"), 8_000_000, 8_640_000);
+        rejected.ExpectProblem(429, "rate-limited");
+        Assert.InRange(rejected.Number("retryAfterMs"), 8_000_000, 8_640_000);
     }
 
-    /// <summary>Requests one after the other for some windows. Of those that passed, the limit and one lie a window apart, counted from before the first to behind the last.</summary>
+    /// <summary>Sends requests for several windows. Any limit + 1 consecutive grants must span at least one window.</summary>
     [Fact]
-    public async Task No_window_has_more_than_the_limit_wherever_it_begins()
+    public async Task No_window_exceeds_the_limit_wherever_it_starts()
     {
         const int Limit = 5;
         const int WindowMs = 400;
@@ -99,11 +99,11 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         Assert.All(passed.Zip(passed.Skip(Limit)), pair =>
             Assert.True(pair.Second.Answered - pair.First.Sent >= TimeSpan.FromMilliseconds(WindowMs), $"{pair}")
         );
-        Assert.True(passed.Count > Limit, "The limit was never there again.");
+        Assert.True(passed.Count > Limit, "The limit never became available again.");
     }
 
     [Fact]
-    public async Task A_raised_limit_helps_at_once_who_had_used_up_the_old_one()
+    public async Task Raising_an_exhausted_limit_takes_effect_at_once()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":86400000}""")).Expect(200);
         (await TakeAsync("""{"limit":10,"windowMs":86400000}""")).ExpectProblem(429, "rate-limited");
@@ -112,11 +112,11 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task What_is_given_back_goes_to_who_waits_and_under_one_key_only_once()
+    public async Task Refund_serves_a_waiter_and_is_applied_once_per_idempotency_key()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
         Task<Answer> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":300000,"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () =>
+        await Eventually.TrueAsync("the request is waiting", async () =>
             (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
         );
 
@@ -137,7 +137,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Nothing_is_given_back_to_a_limit_that_is_full()
+    public async Task Refund_to_an_unused_limit_has_no_effect()
     {
         (await fixture.Caller.PostAsync($"/v1/rate-limits/{_name}/give-back", "{}")).Expect(204);
 
@@ -146,11 +146,11 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Who_waits_has_it_at_once_when_an_operator_resets_the_limit()
+    public async Task Reset_serves_a_waiter_at_once()
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
         Task<Answer> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":300000,"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () =>
+        await Eventually.TrueAsync("the request is waiting", async () =>
             (await TakeAsync("""{"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
         );
 
@@ -163,7 +163,7 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [Theory]
     [InlineData("day", 1)]
     [InlineData("month", 31)]
-    public async Task A_quota_lasts_until_the_next_day_or_month_begins_in_its_time_zone(string period, int mostDays)
+    public async Task Calendar_quota_resets_at_the_next_day_or_month_in_its_time_zone(string period, int mostDays)
     {
         string body = $$"""{"limit":2,"period":"{{period}}","timeZone":"Asia/Kolkata","cost":2}""";
         Answer taken = (await TakeAsync(body)).Expect(200);
@@ -195,12 +195,12 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limit":10,"period":"day","timeZone":"Europe/Atlantis"}""", "timeZone")]
     [InlineData("""{"limit":10,"period":"day","timeZone":"Europe//Berlin"}""", "timeZone")]
     [InlineData("""{"limit":10,"windowMs":1000,"timeZone":"Europe/Berlin"}""", "timeZone")]
-    public async Task Bad_input_is_refused_and_takes_nothing(string body, string member)
+    public async Task Invalid_request_is_rejected_and_takes_nothing(string body, string member)
     {
-        Answer refused = await TakeAsync(body);
+        Answer rejected = await TakeAsync(body);
 
-        refused.ExpectProblem(400, "invalid-request");
-        Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
+        rejected.ExpectProblem(400, "invalid-request");
+        Assert.Contains(member, rejected.Json["errors"]!.AsObject().Select(error => error.Key));
         (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(404);
     }
 
@@ -208,12 +208,12 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limits":[]}""", "limits")]
     [InlineData("""{"limits":[{"name":"a","limit":1,"windowMs":1000},{"name":"a","limit":1,"windowMs":1000}]}""", "limits[1].name")]
     [InlineData("""{"limits":[{"name":"a","limit":1,"windowMs":1000},{"name":"b","windowMs":1000}]}""", "limits[1].limit")]
-    public async Task Bad_input_for_several_names_the_one_that_is_wrong(string body, string member)
+    public async Task Invalid_request_for_several_limits_names_the_invalid_field(string body, string member)
     {
-        Answer refused = await fixture.Caller.PostAsync("/v1/rate-limits/take", body);
+        Answer rejected = await fixture.Caller.PostAsync("/v1/rate-limits/take", body);
 
-        refused.ExpectProblem(400, "invalid-request");
-        Assert.Contains(member, refused.Json["errors"]!.AsObject().Select(error => error.Key));
+        rejected.ExpectProblem(400, "invalid-request");
+        Assert.Contains(member, rejected.Json["errors"]!.AsObject().Select(error => error.Key));
     }
 
     private Task<Answer> TakeAsync(string body) => fixture.Caller.PostAsync($"/v1/rate-limits/{_name}/take", body);

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>Whatever is wrong with a request is answered with a problem that says so, and nothing is created in ZooKeeper.</summary>
+/// <summary>Every invalid request gets a problem response that explains the error, and creates nothing in ZooKeeper.</summary>
 [Collection(QuietService.Name)]
 public sealed class BadInputTests(ServiceFixture fixture)
 {
@@ -22,35 +22,30 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData("%2e%2e")]
     [InlineData("%2E")]
     [InlineData(".%2e")]
-    [InlineData("%252e%252e")]
     [InlineData("..%2fcounters")]
     [InlineData("a%2F")]
     [InlineData("%2Fa")]
     [InlineData("a%2F..")]
-    [InlineData("a%2F%252e%252e%2Fb")]
-    [InlineData("a%252Fb")]
-    [InlineData("a%5Cb")]
     [InlineData("a/../../counters/b")]
     [InlineData("")]
-    [InlineData("%20")]
-    [InlineData("a%20b")]
-    [InlineData("a+b")]
     [InlineData("a%0D%0Ab")]
     [InlineData("a%7F")]
     [InlineData("a%01")]
-    [InlineData("%E2%88%95")]
-    [InlineData("e%CC%81")]
-    [InlineData("%F0%9F%98%80")]
-    [InlineData("%EE%80%80")]
     [InlineData("%FF")]
     [InlineData("%")]
     [InlineData("%zz")]
-    [InlineData("a;b")]
-    [InlineData("a,b")]
+    [InlineData("%u0041")]
+    [InlineData("%C0%AF")]
+    [InlineData("%ED%A0%80")]
+    [InlineData("a%2A")]
+    [InlineData("a%C2%85")]
+    [InlineData("a%E2%80%A8")]
+    [InlineData("a%E2%80%AE")]
+    [InlineData("a%EF%BF%BF")]
     [InlineData("a*")]
     [InlineData("%00")]
     [InlineData("a%00b")]
-    public async Task A_name_that_is_none_is_refused_on_every_route(string name)
+    public async Task Invalid_name_is_rejected_on_every_route(string name)
     {
         await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/locks/{name}/acquire"));
         await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/counters/{name}/increment"));
@@ -60,7 +55,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [Theory]
     [InlineData(201)]
     [InlineData(10 * 1024)]
-    public async Task A_name_that_is_too_long_is_refused(int length)
+    public async Task Overlong_name_is_rejected(int length)
     {
         Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/locks/{new string('n', length)}/acquire"));
 
@@ -68,7 +63,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_path_beyond_every_limit_is_refused_with_a_problem()
+    public async Task Overlong_path_is_rejected_with_a_problem_body()
     {
         Answer answer = await fixture.Caller.GetAsync($"/v1/locks/{new string('n', 20_000)}");
 
@@ -142,7 +137,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData(Enqueue, "messages", "[]")]
     [InlineData(Enqueue, "body", "missing", """{"messages":null}""")]
     [InlineData(Enqueue, "messages[0].body", "missing", """{"messages":[{}]}""")]
-    [InlineData(Enqueue, "messages[0].body", "null item", """{"messages":[null]}""")]
+    [InlineData(Enqueue, "messages[0]", "null item", """{"messages":[null]}""")]
     [InlineData(Enqueue, "messages[1].prio", "unknown", """{"messages":[{"body":1},{"body":1,"prio":2}]}""")]
     [InlineData(Enqueue, "prio", "unknown", """{"body":1,"prio":2}""")]
     [InlineData(Enqueue, "messages[1].priority", "too high", """{"messages":[{"body":1},{"body":1,"priority":10}]}""")]
@@ -163,7 +158,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData(Ack, "leaseIds", "\"x\"")]
     [InlineData(Ack, "leaseIds[1]", "empty", """{"leaseIds":["x",""]}""")]
     [InlineData(Ack, "leaseIds[0]", "null", """{"leaseIds":[null]}""")]
-    public async Task A_member_that_is_wrong_is_named(string path, string member, string value, string? json = "")
+    public async Task Invalid_field_is_named(string path, string member, string value, string? json = "")
     {
         string? body = json is { Length: 0 } ? $$"""{"{{member}}":{{value}}}""" : json;
 
@@ -175,7 +170,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [Theory]
     [InlineData("""{"a":"\ud83d\ude00","b":"\\ud800","c":"\n\u00e9\"\udbff\udfff"}""")]
     [InlineData("\"\u00e9\ud83d\ude00\"")]
-    public async Task Characters_of_two_surrogates_pass_and_come_back_as_they_were_written(string body)
+    public async Task Surrogate_pairs_are_accepted_and_preserved(string body)
     {
         string queue = $"/v1/queues/surrogates-{Guid.NewGuid():n}";
         (await fixture.Caller.PostAsync($"{queue}/enqueue", $$"""{"body":{{body}}}""")).Expect(201);
@@ -188,11 +183,11 @@ public sealed class BadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Everything_wrong_with_a_request_is_told_at_once()
+    public async Task All_errors_of_a_request_are_reported_together()
     {
         Answer answer = await RefusedAsync(() =>
             fixture.Caller.PostAsync(
-                "/v1/locks/a%20b/acquire",
+                "/v1/locks/a*b/acquire",
                 """{"ttlMs":3,"waitMs":1e400,"tll":3,"mode":"x","metadata":{"a":null},"owner":""}"""
             )
         );
@@ -212,19 +207,19 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData(" ")]
     [InlineData("{\"ttlMs\":NaN}")]
     [InlineData("{\"\\ud800\":1}")]
-    public async Task A_body_that_is_no_JSON_object_is_refused(string body) =>
+    public async Task Body_that_is_not_a_JSON_object_is_rejected(string body) =>
         await RefusedAsync(() => fixture.Caller.PostAsync(Acquire, body));
 
     [Theory]
     [InlineData(65)]
     [InlineData(10_000)]
-    public async Task A_body_that_is_nested_too_deeply_is_refused(int depth) =>
+    public async Task Body_nested_too_deeply_is_rejected(int depth) =>
         await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"body":{{new string('[', depth)}}{{new string(']', depth)}}}"""));
 
     [Theory]
     [InlineData("a", 4097)]
     [InlineData("\u00e9", 2048)]
-    public async Task Metadata_beyond_its_limit_is_refused(string letter, int count)
+    public async Task Oversized_metadata_is_rejected(string letter, int count)
     {
         string value = string.Concat(Enumerable.Repeat(letter, count));
 
@@ -234,7 +229,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_id_beyond_512_characters_is_refused()
+    public async Task Lease_id_over_512_characters_is_rejected()
     {
         Answer answer = await RefusedAsync(() =>
             fixture.Caller.PostAsync("/v1/locks/bad-input/release", $$"""{"leaseId":"{{new string('x', 513)}}"}""")
@@ -249,7 +244,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData("application/xml")]
     [InlineData("application/json; charset=utf-16")]
     [InlineData("nonsense")]
-    public async Task A_body_of_another_type_is_refused(string contentType) =>
+    public async Task Body_with_another_content_type_is_rejected(string contentType) =>
         await RefusedAsync(() => fixture.Caller.PostAsync(Acquire, "{}", ("Content-Type", contentType)), 415, "unsupported-media-type");
 
     [Fact]
@@ -275,7 +270,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task More_than_100_messages_are_refused()
+    public async Task More_than_100_messages_are_rejected()
     {
         string messages = string.Join(',', Enumerable.Repeat("""{"body":1}""", 101));
 
@@ -287,7 +282,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [Theory]
     [InlineData("/v1/locks/bad-input/acquire?ttlMs=5000", "ttlMs")]
     [InlineData("/v1/locks/bad-input/acquire?verbose", "verbose")]
-    public async Task Query_parameters_are_refused_since_they_would_be_ignored(string path, string parameter)
+    public async Task Unknown_query_parameter_is_rejected(string path, string parameter)
     {
         Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(path));
 
@@ -298,7 +293,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [InlineData("")]
     [InlineData("\"k")]
     [InlineData("long")]
-    public async Task A_key_that_is_none_is_refused(string key)
+    public async Task Malformed_idempotency_key_is_rejected(string key)
     {
         string given = key == "long" ? new string('k', 10 * 1024) : key;
 
@@ -310,7 +305,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [Theory]
     [InlineData("Idempotency-Key: k\r\nIdempotency-Key: k\r\n")]
     [InlineData("Idempotency-Key: \u00e9\r\n")]
-    public async Task A_key_given_twice_or_not_in_ASCII_is_refused(string headers)
+    public async Task Repeated_or_non_ASCII_idempotency_key_is_rejected(string headers)
     {
         string answer = await RawRequest.SendAsync(
             fixture.Service.Address,
@@ -321,18 +316,32 @@ public sealed class BadInputTests(ServiceFixture fixture)
         Assert.Contains("Idempotency-Key", answer, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Content_type_that_could_not_be_sent_back_in_a_header_is_rejected()
+    {
+        string answer = await RawRequest.SendAsync(
+            fixture.Service.Address,
+            "PUT /v1/config/bad-input HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+                + "Content-Type: text/plain; name=\u00e9\r\nContent-Length: 1\r\n\r\nx"
+        );
+
+        Assert.StartsWith("HTTP/1.1 400 ", answer, StringComparison.Ordinal);
+        Assert.Contains("Content-Type must be ASCII", answer, StringComparison.Ordinal);
+        (await fixture.Caller.GetAsync("/v1/config/bad-input")).ExpectProblem(404, "not-found");
+    }
+
     [Theory]
     [InlineData("POST /v1/locks/bad-input/acquire", "application/json", "{} {}", 400)]
     [InlineData("POST /v1/locks/bad-input/acquire", "application/json", "[]", 400)]
     [InlineData("POST /v1/locks/bad-input/acquire", "application/json", "{\"ttlMs\":3}", 400)]
     [InlineData("POST /v1/locks/bad-input/acquire", "text/plain", "{}", 415)]
     [InlineData("POST /v1/locks/bad-input/acquire?ttlMs=3", "application/json", "{}", 400)]
-    [InlineData("POST /v1/locks/a%20b/acquire", "application/json", "{}", 400)]
+    [InlineData("POST /v1/locks/a*b/acquire", "application/json", "{}", 400)]
     [InlineData("POST /v1/locks/bad-input/acquire\r\nIdempotency-Key: \"k", "application/json", "{}", 400)]
     [InlineData("POST /v1/nothing", "application/json", "{}", 404)]
     [InlineData("PATCH /v1/locks/bad-input/acquire", "application/json", "{}", 405)]
     [InlineData("POST /v1/locks/bad-input/acquire", "application/json", "long", 413)]
-    public async Task Whoever_was_refused_goes_on_with_the_same_connection(string request, string contentType, string body, int status)
+    public async Task Connection_stays_usable_after_a_rejected_request(string request, string contentType, string body, int status)
     {
         string sent = body == "long" ? new string(' ', 2_000_000) : body;
         string[] lines = request.Split("\r\n", 2);

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>What holds for every request.</summary>
+/// <summary>The conventions that apply to every request.</summary>
 [Collection(SharedService.Name)]
 public sealed class ConventionsTests(ServiceFixture fixture)
 {
@@ -12,7 +12,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("/livez")]
     [InlineData("/readyz")]
     [InlineData("/nowhere")]
-    public async Task Answers_are_never_cached(string path)
+    public async Task Responses_are_not_cacheable(string path)
     {
         Answer answer = await fixture.Caller.GetAsync(path);
 
@@ -28,7 +28,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("/livez")]
     [InlineData("/readyz")]
     [InlineData("/healthz")]
-    public async Task HEAD_answers_like_GET_without_a_body(string path)
+    public async Task HEAD_matches_GET_without_a_body(string path)
     {
         Answer got = await fixture.Caller.GetAsync(path);
         Answer head = await fixture.Caller.SendAsync(HttpMethod.Head, path, null);
@@ -52,7 +52,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("with space")]
     [InlineData("tab\tinside")]
     [InlineData("x{129}")]
-    public async Task A_request_id_that_is_unfit_is_replaced(string given)
+    public async Task Invalid_request_id_is_replaced(string given)
     {
         string id = given == "x{129}" ? new string('x', 129) : given;
 
@@ -73,7 +73,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Problems_carry_the_callers_trace()
+    public async Task Problem_has_the_trace_id_of_the_request()
     {
         Answer answer = await fixture.Caller.GetAsync(
             "/nowhere",
@@ -91,7 +91,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("/v1/lock/a/aquire", "/v1/locks/{name}/acquire")]
     [InlineData("/v1/ratelimits/a/take", "/v1/rate-limits/{name}/take")]
     [InlineData("/v1/nothing/like/this", "/openapi.yaml")]
-    public async Task Who_asks_for_a_route_that_is_none_is_told_of_the_nearest(string path, string told) =>
+    public async Task Unknown_route_suggests_the_closest_one(string path, string told) =>
         Assert.Contains(
             told,
             (await fixture.Caller.GetAsync(path)).ExpectProblem(404, "not-found").Text("detail"),
@@ -99,7 +99,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
         );
 
     [Fact]
-    public async Task A_wrong_method_is_told_the_right_ones()
+    public async Task Wrong_method_returns_405_with_the_allowed_methods()
     {
         Answer answer = await fixture.Caller.SendAsync(HttpMethod.Put, "/v1/locks/a/acquire", null);
 
@@ -114,7 +114,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("{}", "application/json")]
     [InlineData("{}", "Application/JSON; charset=UTF-8")]
     [InlineData("{ }", "application/vnd.any+json")]
-    public async Task A_command_needs_no_body(string? body, string? contentType)
+    public async Task Body_may_be_omitted_if_no_field_is_required(string? body, string? contentType)
     {
         (string, string)[] headers = contentType is null ? [] : [("Content-Type", contentType)];
 

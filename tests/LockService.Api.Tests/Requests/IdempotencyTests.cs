@@ -1,12 +1,15 @@
-using System.Text.Json;
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.RegularExpressions;
 using LockService.Api.Requests;
+using LockService.Testing;
 using Microsoft.Extensions.Primitives;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>E7. <c>Idempotency-Key</c> as the contract shows it; what it does is tested with the recipes.</summary>
+/// <summary>The idempotency headers in the HTTP contract. Their semantics are tested with the recipes.</summary>
 [Collection(SharedService.Name)]
 public sealed class IdempotencyTests(ServiceFixture fixture)
 {
@@ -14,7 +17,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     private readonly string _queue = $"/v1/queues/{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_repeated_increment_is_answered_again_and_says_so()
+    public async Task Retried_increment_is_replayed_with_the_replayed_header()
     {
         Answer first = await PostAsync(_counter, "k", """{"by":5}""");
         Answer again = await PostAsync(_counter, "k", """{"by":5}""");
@@ -27,7 +30,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task E7_the_same_key_with_another_body_is_refused_and_changes_nothing()
+    public async Task Same_key_with_a_different_body_is_rejected_and_changes_nothing()
     {
         await PostAsync(_counter, "k", """{"by":5}""");
 
@@ -37,7 +40,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task E7_a_key_means_something_else_on_another_path()
+    public async Task Same_key_on_a_different_path_is_a_different_request()
     {
         string other = $"/v1/counters/{Guid.NewGuid():n}/increment";
 
@@ -47,7 +50,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task The_way_in_which_path_and_key_are_written_does_not_matter()
+    public async Task Escaping_of_the_path_and_quoting_of_the_key_do_not_matter()
     {
         await PostAsync(_counter, "k 1");
 
@@ -56,38 +59,57 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
         Assert.Equal(1, again.Expect(200).Number("value"));
     }
 
-    [Fact]
-    public async Task What_is_settled_can_be_forgotten()
+    [Theory]
+    [InlineData("30")]
+    [InlineData("600")]
+    public async Task Retention_within_the_range_is_accepted_and_is_not_part_of_the_fingerprint(string seconds)
     {
-        Answer[] first = [await PostAsync(_counter, "a"), await PostAsync(_counter, "b")];
-        string[] records = [.. first.Select(answer => answer.Expect(200).Headers["Idempotency-Record"])];
+        (await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"), ("Idempotency-Retention", seconds))).Expect(200);
 
-        foreach (int each in (int[])[1, 2, 2])
-        {
-            string body = JsonSerializer.Serialize(new { records = records.Take(each) });
-            (await fixture.Caller.PostAsync("/v1/idempotency/forget", body)).Expect(204);
-        }
+        Answer retry = await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"));
 
-        Answer again = await PostAsync(_counter, "a");
-        Assert.Equal(3, again.Expect(200).Number("value"));
-        Assert.False(again.Headers.ContainsKey("Idempotency-Replayed"));
-        Assert.False(
-            (await PostAsync(_counter, "a")).Expect(200).Headers.ContainsKey("Idempotency-Record"),
-            "nobody must forget what was repeated"
-        );
+        Assert.Equal("true", retry.Expect(200).Headers["Idempotency-Replayed"]);
     }
 
     [Theory]
-    [InlineData("""{"records":[]}""")]
-    [InlineData("""{"records":[null]}""")]
-    [InlineData("""{"records":["000/000000000000000000000000000000000"]}""")]
-    [InlineData("""{"records":["0"]}""")]
-    [InlineData("""{"records":["0000000000000000000000000000000000000"]}""")]
-    public async Task Only_records_can_be_forgotten(string body) =>
-        (await fixture.Caller.PostAsync("/v1/idempotency/forget", body)).ExpectProblem(400, "invalid-request");
+    [InlineData("29")]
+    [InlineData("601")]
+    [InlineData("-60")]
+    [InlineData("60s")]
+    [InlineData("60.5")]
+    [InlineData("99999999999")]
+    public async Task Invalid_retention_is_rejected_with_the_range_and_changes_nothing(string seconds)
+    {
+        Answer answer = await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "k"), ("Idempotency-Retention", seconds));
+
+        string detail = answer.ExpectProblem(400, "invalid-request").Text("detail");
+        Assert.Contains($"from 30 to 600, but is '{seconds}'", detail, StringComparison.Ordinal);
+        Assert.Equal(1, (await PostAsync(_counter, "other")).Expect(200).Number("value"));
+    }
 
     [Fact]
-    public async Task A_refusal_is_not_kept()
+    public async Task Retention_reaches_the_stored_record_over_HTTP_and_over_the_socket()
+    {
+        using SocketClient socket = await SocketClient.ConnectAsync(fixture.Service.Address);
+
+        (await fixture.Caller.PostAsync(_counter, null, ("Idempotency-Key", "http"), ("Idempotency-Retention", "45"))).Expect(200);
+        await socket.AskAsync($$$"""{"post":"{{{_counter}}}","key":"socket","headers":{"Idempotency-Retention":"50"}}""");
+        (await PostAsync(_counter, "default")).Expect(200);
+
+        foreach ((string key, string seconds) in ((string, string)[])[("http", "45"), ("socket", "50"), ("default", "600")])
+        {
+            byte[] digest = SHA256.HashData(
+                Encoding.UTF8.GetBytes($"\0POST\0/v1/counters/{{name}}/increment\0{_counter.Split('/')[3]}\0{key}")
+            );
+            string record = await fixture.Tree.TextAsync(
+                $"/lockservice/idempotency/{digest[0]:x2}/{Base64Url.EncodeToString(digest)[..22]}"
+            );
+            Assert.StartsWith($"{seconds} ", record, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Rejected_request_leaves_no_record()
     {
         (await PostAsync(_counter, "k", """{"max":0}""")).ExpectProblem(409, "counter-out-of-range");
         await fixture.Caller.PostAsync(_counter, """{"by":-1}""");
@@ -96,7 +118,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Messages_are_put_taken_and_removed_once()
+    public async Task Enqueue_dequeue_and_ack_are_applied_once()
     {
         Answer[] enqueued =
         [
@@ -120,7 +142,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lock_is_taken_renewed_and_released_once()
+    public async Task Acquire_renew_and_release_are_applied_once()
     {
         string path = $"/v1/locks/{Guid.NewGuid():n}";
         Answer[] granted = [await PostAsync($"{path}/acquire", "a"), await PostAsync($"{path}/acquire", "a")];
@@ -144,7 +166,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Who_has_left_a_line_learns_at_once_whether_he_got_the_lock()
+    public async Task Retry_with_prefer_wait_0_returns_without_waiting()
     {
         const string Patient = """{"waitMs":600000}""";
         string path = $"/v1/locks/{Guid.NewGuid():n}";
@@ -163,7 +185,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_counter_is_set_and_removed_once()
+    public async Task Counter_set_and_delete_are_applied_once()
     {
         string path = $"/v1/counters/{Guid.NewGuid():n}";
         Answer[] set =
@@ -181,8 +203,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_key_on_a_read_is_ignored() =>
-        (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", ""))).Expect(200);
+    public async Task Key_on_a_read_is_ignored() => (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", ""))).Expect(200);
 
     [Theory]
     [InlineData("k", "k")]
@@ -203,7 +224,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     [InlineData("k\t", null)]
     [InlineData("k\u007f", null)]
     [InlineData("k\u00e9", null)]
-    public void B11_a_key_is_printable_and_the_same_with_quotes_and_the_document_says_so(string written, string? key)
+    public void Parser_and_OpenAPI_pattern_agree_on_the_key_syntax(string written, string? key)
     {
         Assert.Equal(key, IdempotencyKey.Parse(written));
         Assert.Equal(key is not null, Regex.IsMatch(written, IdempotencyKey.Pattern));
@@ -213,7 +234,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     [InlineData(128, true)]
     [InlineData(129, false)]
     [InlineData(10 * 1024, false)]
-    public void B11_a_key_has_128_characters_at_most_and_the_document_says_so(int length, bool valid)
+    public void Parser_and_OpenAPI_pattern_agree_on_the_maximum_length(int length, bool valid)
     {
         string key = new('k', length);
 
@@ -225,7 +246,7 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public void B11_a_key_is_given_once() => Assert.Null(IdempotencyKey.Parse(new StringValues(["k", "k"])));
+    public void Repeated_key_header_is_rejected() => Assert.Null(IdempotencyKey.Parse(new StringValues(["k", "k"])));
 
     private Task<Answer> PostAsync(string path, string key, string? json = null) => SendAsync(HttpMethod.Post, path, key, json);
 

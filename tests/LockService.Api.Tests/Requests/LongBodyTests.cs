@@ -9,14 +9,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>Bodies are in memory until they are complete, however slowly they come.</summary>
+/// <summary>Request bodies are buffered in memory until they are complete, so slow uploads need limits.</summary>
 public sealed class LongBodyTests
 {
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task Whoever_sends_many_long_bodies_slowly_gets_no_more_room_and_others_do()
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Many_slow_uploads_limit_only_their_own_client()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("TrustedProxies=127.0.0.1");
+        await using InProcessService service = await InProcessService.StartAsync("TrustedProxies=127.0.0.1");
         byte[] begun = Encoding.ASCII.GetBytes(
             $"PUT /v1/config/slow HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Type: application/json\r\nContent-Length: 500000\r\n\r\n\"{new string('x', 200_000)}"
         );
@@ -24,7 +24,7 @@ public sealed class LongBodyTests
         for (int i = 0; i < 40; i++)
         {
             slow.Add(new TcpClient());
-            await slow[i].ConnectAsync(service.Process.Address.Host, service.Process.Address.Port);
+            await slow[i].ConnectAsync(service.Address.Host, service.Address.Port);
             await slow[i].GetStream().WriteAsync(begun);
         }
 
@@ -42,12 +42,13 @@ public sealed class LongBodyTests
         slow.ForEach(client => client.Dispose());
     }
 
-    /// <summary>400 MB behind requests that wait, with 256 MiB of memory.</summary>
+    /// <summary>Pipelines 400 MB behind waiting requests, with a heap of 256 MiB.</summary>
     [Fact]
-    [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
-    public async Task What_is_sent_behind_requests_that_wait_stays_at_its_sender()
+    [Trait("Category", "Integration")]
+    [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
+    public async Task Data_pipelined_behind_a_waiting_request_is_not_buffered()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
+        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
         byte[] request = Encoding.ASCII.GetBytes(
             "POST /v1/locks/a/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{\"waitMs\":600000}"
@@ -58,7 +59,7 @@ public sealed class LongBodyTests
         {
             waiting.Add(new TcpClient());
             await waiting[i].ConnectAsync(service.Process.Address.Host, service.Process.Address.Port);
-            // It ends when the client is disposed, or the service takes all.
+            // The write completes only if the service reads everything, or when the client is disposed.
             _ = waiting[i].GetStream().WriteAsync(request).AsTask();
         }
 
@@ -70,13 +71,14 @@ public sealed class LongBodyTests
         waiting.ForEach(client => client.Dispose());
     }
 
-    /// <summary>512 MB, with 384 MiB of memory, in which the state is, too.</summary>
+    /// <summary>Transfers 512 MB with a heap of 384 MiB, which also holds the store.</summary>
     [Fact]
-    public async Task Many_who_send_and_read_32_MiB_at_once_are_served_one_after_the_other()
+    [Trait("Category", "Long")]
+    public async Task Many_concurrent_32_MiB_transfers_are_served_in_turn()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(
+        await using StandaloneService service = await StandaloneService.StartAsync(
             ["DOTNET_GCHeapHardLimit=0x18000000"],
-            ["TrustedProxies=127.0.0.1", "DataMegabytesPerSecond=100"]
+            ["TrustedProxies=127.0.0.1", "DataMegabytesPerSecond=100", "EmbeddedMaxMegabytes=384"]
         );
         byte[] body = new byte[32 * 1024 * 1024];
 

@@ -5,30 +5,35 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>Names with slashes and letters of any script, on everything that has a name.</summary>
+/// <summary>Names with every kind of troublesome character, on every primitive.</summary>
 [Collection(SharedService.Name)]
 public class NameTests(ServiceFixture fixture)
 {
-    /// <summary>Unique, with a letter beyond the first 65,536, marks that stay by themselves, and what ZooKeeper and paths have a meaning for.</summary>
-    private readonly string _name = $"équipe/{Guid.NewGuid():n}/ключ:ọ́/𞤀/zookeeper/.a";
+    /// <summary>Unique. Has characters that are special in URLs, JSON, headers and znode names, and those that ZooKeeper forbids.</summary>
+    private readonly string _name =
+        $"équipe/{Guid.NewGuid():n}/ключ:e\u0301/zookeeper/.a/ann+shop@example.com 5% %2F?#&=,;\"'\\<\U0001F600\uE000\uFFFD ";
 
     private string Escaped => Uri.EscapeDataString(_name);
 
     [Theory]
     [InlineData("locks", "/acquire", "{}")]
     [InlineData("semaphores", "/acquire", """{"limit":2}""")]
-    [InlineData("elections", "/campaign", """{"candidate":"a/b"}""")]
+    [InlineData("elections", "/campaign", """{"candidate":"a/b %\"?"}""")]
     [InlineData("groups", "/join", """{"member":"étage/1"}""")]
     [InlineData("counters", "/increment", "{}")]
     [InlineData("queues", "/enqueue", """{"body":1}""")]
     [InlineData("rate-limits", "/take", """{"limit":2,"windowMs":600000}""")]
     [InlineData("fences", "/pass", """{"fencingToken":3}""")]
-    public async Task It_is_used_read_and_listed_under_its_name(string kind, string verb, string body)
+    public async Task Resource_is_used_read_and_listed_under_its_name(string kind, string verb, string body)
     {
         Answer used = await fixture.Caller.PostAsync($"/v1/{kind}/{Escaped}{verb}", body);
         Assert.InRange((int)used.Status, 200, 204);
 
-        Answer read = (await fixture.Caller.GetAsync($"/v1/{kind}/{Escaped.Replace("%2F", "%2f", StringComparison.Ordinal)}")).Expect(200);
+        Answer read = (
+            await fixture.Caller.GetAsync(
+                $"/v1/{kind}/{Escaped.Replace("%2F", "%2f", StringComparison.Ordinal).Replace("%2B", "+", StringComparison.Ordinal)}"
+            )
+        ).Expect(200);
         JsonObject item = Assert.Single(await ListAsync(kind, _name[..45]));
         Assert.Contains(_name, Texts(read.Json));
         Assert.Contains(_name, Texts(item));
@@ -40,21 +45,13 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_lease_is_kept_read_and_ended_by_its_id_however_that_is_written_in_a_path()
+    public async Task Lease_is_renewed_read_and_released_by_its_id_however_it_is_escaped()
     {
         Answer lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200);
         string id = lease.Text("leaseId");
 
-        foreach (
-            string path in new[]
-            {
-                Uri.EscapeDataString(id),
-                string.Concat(
-                        id.Select(one => char.IsAscii(one) || char.IsSurrogate(one) ? one.ToString() : Uri.EscapeDataString(one.ToString()))
-                    )
-                    .Replace("𞤀", "%F0%9E%A4%80", StringComparison.Ordinal),
-            }
-        )
+        Assert.Matches("^[A-Za-z0-9_~-]+$", id);
+        foreach (string path in new[] { id, Uri.EscapeDataString(id) })
         {
             Assert.Equal(_name, (await fixture.Caller.GetAsync($"/v1/leases/{path}")).Expect(200).Json["names"]![0]!.ToString());
         }
@@ -66,21 +63,146 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_percent_sign_behind_the_path_changes_nothing()
+    public async Task Names_that_differ_only_in_encoding_case_or_normalization_are_different_and_sorted_by_bytes()
     {
-        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{Escaped}?comment=50%25", "1")).Expect(201);
-        (await fixture.Caller.GetAsync($"/v1/config/{Escaped.Replace("%2F", "%252F", StringComparison.Ordinal)}")).ExpectProblem(
-            400,
-            "invalid-request"
+        string top = $"{Guid.NewGuid():n}";
+        string[] names =
+        [
+            " b",
+            "%20b",
+            "%252Fb",
+            "%2Fb",
+            "%2fb",
+            "+b",
+            "/b",
+            "B",
+            "b",
+            "e\u0301",
+            "\u00E9",
+            "\uE000",
+            "\uFFFD",
+            "\U0001F600",
+        ];
+        foreach (string name in names)
+        {
+            Answer answer = await fixture.Caller.PostAsync($"/v1/counters/{Uri.EscapeDataString(top + name)}/increment");
+            Assert.Equal((top + name, 1), (answer.Expect(200).Text("name"), answer.Number("value")));
+        }
+
+        var listed = new List<string>();
+        for (string? after = ""; after is not null; )
+        {
+            JsonObject page = (await fixture.Caller.GetAsync($"/v1/counters?limit=1&prefix={top}&after={Uri.EscapeDataString(after)}"))
+                .Expect(200)
+                .Json;
+            listed.AddRange(page["items"]!.AsArray().Select(item => ((string)item!["name"]!)[top.Length..]));
+            after = (string?)page["next"];
+        }
+
+        Assert.Equal(names, listed, StringComparer.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a*b", "name must not contain '*', which is reserved for permissions, but has one at position 2.")]
+    [InlineData("ab%09", "name must be printable, but has U+0009 at position 3.")]
+    [InlineData("50%", "name must be percent-encoded UTF-8, in which '%' is written %25, but is '50%'.")]
+    public async Task Error_for_a_rejected_name_says_which_character(string name, string detail) =>
+        Assert.Equal(
+            detail,
+            (await fixture.Caller.PostAsync($"/v1/locks/{name}/acquire")).ExpectProblem(400, "invalid-request").Text("detail")
         );
+
+    [Theory]
+    [InlineData("POST", "/v1/locks/a/b/acquire", "/v1/locks/a%2Fb/acquire")]
+    [InlineData("GET", "/v1/locks/a/b%20c/d/events", "/v1/locks/a%2Fb%20c%2Fd/events")]
+    [InlineData("PUT", "/v1/config/app/db/url", "/v1/config/app%2Fdb%2Furl")]
+    public async Task Unencoded_slash_in_a_name_gets_a_404_that_shows_the_encoded_path(string method, string path, string encoded) =>
+        Assert.Contains(
+            $"must be written %2F: {encoded}.",
+            (await fixture.Caller.SendAsync(new HttpMethod(method), path, null)).ExpectProblem(404, "not-found").Text("detail"),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public async Task Rate_limit_headers_stay_well_formed_and_short_with_any_names()
+    {
+        string name = $"{Guid.NewGuid():n}\", \"forged\";r=0\\";
+        JsonNode[] limits =
+        [
+            .. Enumerable
+                .Range(0, 100)
+                .Select(i => new JsonObject
+                {
+                    ["name"] = $"{name}{i}",
+                    ["limit"] = 2,
+                    ["windowMs"] = 60_000,
+                }),
+        ];
+
+        Answer taken = await fixture.Caller.PostAsync(
+            "/v1/rate-limits/take",
+            new JsonObject { ["limits"] = new JsonArray(limits) }.ToJsonString()
+        );
+
+        Assert.StartsWith($"\"{Uri.EscapeDataString(name)}0\";r=1;", taken.Expect(200).Headers["RateLimit"], StringComparison.Ordinal);
+        Assert.InRange(taken.Headers["RateLimit"].Length + taken.Headers["RateLimit-Policy"].Length, 1, 3_000);
     }
 
     [Fact]
-    public async Task Who_waits_under_such_a_name_gets_the_lock_from_the_one_before()
+    public async Task Terraform_and_Dapr_map_the_name_to_a_lock()
+    {
+        string dapr = new JsonObject
+        {
+            ["resourceId"] = _name,
+            ["lockOwner"] = "ann",
+            ["expiryInSeconds"] = 600,
+        }.ToJsonString();
+
+        (await new Caller(fixture.Service.Http).SendAsync(new HttpMethod("LOCK"), $"/terraform/{Escaped}", """{"ID":"1"}""")).Expect(200);
+        (await fixture.Caller.PostAsync("/v1.0-alpha1/lock/my%20store%25", dapr)).Expect(200);
+
+        Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/terraform:{Escaped}")).Expect(200).Json["held"]!);
+        Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/my%20store%25:{Escaped}")).Expect(200).Json["held"]!);
+    }
+
+    [Fact]
+    public async Task Schedule_enqueues_into_its_queue_and_a_bound_key_ends_with_its_lease()
+    {
+        string schedule = new JsonObject
+        {
+            ["queue"] = _name,
+            ["everyMs"] = 500,
+            ["message"] = new JsonObject { ["body"] = 7 },
+        }.ToJsonString();
+        string lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200).Text("leaseId");
+        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{Escaped}?leaseId={lease}&comment=50%25", "1")).Expect(201);
+        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/schedules/{Escaped}", schedule)).Expect(200);
+
+        Answer dequeued = await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/dequeue", """{"waitMs":60000}""");
+        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/schedules/{Escaped}", null)).Expect(204);
+        (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
+
+        Assert.Single(dequeued.Expect(200).Json["messages"]!.AsArray());
+        (await fixture.Caller.GetAsync($"/v1/config/{Escaped}")).ExpectProblem(404, "not-found");
+    }
+
+    /// <summary>Kestrel decodes %2F in an absolute target before routing, which would turn the key "app/history" into the history of "app".</summary>
+    [Theory]
+    [InlineData("POST http://localhost/v1/counters/50%25/increment", "\"name\":\"50%\"")]
+    [InlineData("GET http://localhost/v1/config/app%2Fhistory", "HTTP/1.1 400 ")]
+    public async Task Absolute_request_target_never_addresses_another_resource(string request, string expected) =>
+        Assert.Contains(
+            expected,
+            await RawRequest.SendAsync(fixture.Service.Address, $"{request} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public async Task Waiter_gets_a_lock_with_a_special_name_when_it_is_released()
     {
         string first = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200).Text("leaseId");
         Task<Answer> second = fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire", """{"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () =>
+        await Eventually.TrueAsync("the request is waiting", async () =>
             (await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Number("queueLength") == 1
         );
 
@@ -90,7 +212,7 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Several_locks_and_a_transaction_name_them_in_their_bodies()
+    public async Task Multilocks_and_transactions_accept_special_names_in_their_bodies()
     {
         JsonArray locks = [new JsonObject { ["name"] = _name }, new JsonObject { ["name"] = $"{_name}2" }];
         Answer lease = (
@@ -114,7 +236,7 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Values_computed_once_barriers_and_messages_have_them_too()
+    public async Task Once_barriers_and_messages_accept_special_names()
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/once/{Escaped}")).Expect(200).Text("leaseId");
         (
@@ -149,7 +271,7 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Events_tell_them_as_they_are()
+    public async Task Events_carry_special_names_unchanged()
     {
         using EventReader keys = await EventReader.OpenAsync(fixture.Service.Http, $"/v1/config?prefix={Escaped}");
         using EventReader members = await EventReader.OpenAsync(fixture.Service.Http, $"/v1/groups/{Escaped}/events");
@@ -167,10 +289,10 @@ public class NameTests(ServiceFixture fixture)
     [Theory]
     [InlineData("counters")]
     [InlineData("locks")]
-    public async Task A_list_can_show_one_level_like_a_folder(string kind)
+    public async Task Delimiter_lists_one_level_of_names(string kind)
     {
         string top = Guid.NewGuid().ToString("n");
-        string[] names = ["a", "a.b", "a/1", "a/2/x", "a/2/y", "a/3", "b", "b/1", "ü/1", "ü/2"];
+        string[] names = ["a", "a.b", "a/1", "a/2/x", "a/2/y", "a/3", "b", "b/1", "b/\U0001F600", "ü/1", "ü/2"];
         foreach (string name in names)
         {
             (
@@ -215,7 +337,7 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task An_agent_uses_them_as_they_are()
+    public async Task MCP_tools_accept_special_names()
     {
         await using Agent agent = await Agent.ConnectAsync(fixture.Service);
         JsonObject lease = await agent.CallAsync(
@@ -239,7 +361,7 @@ public class NameTests(ServiceFixture fixture)
                 .Select(item => item!.AsObject()),
         ];
 
-    /// <summary>What an object says itself: some call the name otherwise.</summary>
+    /// <summary>Returns an object's string values, because the field that holds the name differs between resources.</summary>
     private static IEnumerable<string> Texts(JsonObject json) =>
         json.Select(member => member.Value).OfType<JsonValue>().Select(value => value.ToString());
 }

@@ -8,12 +8,12 @@ namespace LockService.Api.Tests.Requests;
 
 public sealed class PageQueryTests
 {
-    /// <summary>All that is read stays in memory until the answer is made.</summary>
+    /// <summary>All values that are read stay in memory until the response is built.</summary>
     [Fact]
-    public async Task A_page_of_one_level_ends_where_the_bodies_of_its_items_fill_it()
+    public async Task Page_with_a_delimiter_ends_when_its_values_reach_the_size_limit()
     {
         await using ServiceProvider services = new ServiceCollection()
-            .AddSingleton<TakeTurnForLongAnswer>(_ => Task.CompletedTask)
+            .AddSingleton<AcquireLargeResponseSlot>(_ => Task.CompletedTask)
             .BuildServiceProvider();
         var context = new DefaultHttpContext { RequestServices = services };
         context.Request.QueryString = new QueryString("?delimiter=/&limit=50");

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>The type of each problem is the address of its entry in docs/troubleshooting.md.</summary>
+/// <summary>The type of each problem is the address of its entry in docs/operations/troubleshooting.md.</summary>
 [Collection(SharedService.Name)]
 public sealed class ProblemEntryTests(ServiceFixture fixture)
 {
@@ -29,7 +29,7 @@ public sealed class ProblemEntryTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Other_addresses_there_have_no_entry() =>
+    public async Task Unknown_problem_code_returns_404() =>
         (await fixture.Caller.GetAsync("/problems/lock-broken")).ExpectProblem(404, "not-found");
 
     private static ProblemKind? Kind(FieldInfo field) => field.FieldType == typeof(ProblemKind) ? (ProblemKind?)field.GetValue(null) : null;

@@ -2,12 +2,12 @@ using Xunit;
 
 namespace LockService.Api.Tests.Requests;
 
-/// <summary>What no HTTP client would send, and bodies that are refused before they are complete.</summary>
+/// <summary>Malformed HTTP, and bodies that are rejected before they are complete.</summary>
 [Collection(QuietService.Name)]
 public sealed class RawInputTests(ServiceFixture fixture)
 {
     [Fact]
-    public async Task A_body_beyond_1_MiB_is_too_large_by_its_length()
+    public async Task Content_Length_over_1_MiB_is_rejected()
     {
         string head =
             "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 30000000\r\n\r\n{";
@@ -21,7 +21,7 @@ public sealed class RawInputTests(ServiceFixture fixture)
     [Theory]
     [InlineData(2_000_000)]
     [InlineData(30_000_000)]
-    public async Task A_client_that_sends_everything_before_it_listens_learns_that_it_was_too_large(int length)
+    public async Task Client_that_sends_an_oversized_body_before_reading_gets_413(int length)
     {
         string head =
             $"POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n";
@@ -33,7 +33,7 @@ public sealed class RawInputTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task An_endless_body_is_too_large_as_soon_as_it_has_passed_1_MiB()
+    public async Task Endless_body_is_rejected_once_it_exceeds_1_MiB()
     {
         string head =
             "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -63,7 +63,7 @@ public sealed class RawInputTests(ServiceFixture fixture)
         "POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n2;\n{}\r\n0\r\n\r\n",
         400
     )]
-    public async Task What_is_not_even_HTTP_is_answered_with_a_problem_and_closed(string request, int status)
+    public async Task Malformed_HTTP_gets_a_problem_response_and_the_connection_is_closed(string request, int status)
     {
         IReadOnlyList<string> before = await fixture.Tree.ResourcesAsync();
 

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using LockService.Api.Requests;
 using LockService.Contracts;
+using LockService.Contracts.Locks;
+using LockService.Contracts.Queues;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
@@ -11,13 +13,13 @@ public sealed class RequestJsonTests
 {
     public static TheoryData<Type> Requests =>
         [
-            .. typeof(ICheckedRequest)
+            .. typeof(AcquireRequest)
                 .Assembly.GetExportedTypes()
-                .Where(type => type.IsClass && type.IsAssignableTo(typeof(ICheckedRequest))),
+                .Where(type => type.IsClass && type.Name.EndsWith("Request", StringComparison.Ordinal)),
         ];
 
     [Fact]
-    public void What_is_left_out_gets_its_default()
+    public void Omitted_field_gets_its_default()
     {
         AcquireRequest request = JsonSerializer.Deserialize("{}", RequestJson.Of<AcquireRequest>())!;
 
@@ -29,7 +31,7 @@ public sealed class RequestJsonTests
     }
 
     [Theory, MemberData(nameof(Requests))]
-    public void Null_is_as_good_as_left_out(Type request)
+    public void Null_is_treated_as_omitted(Type request)
     {
         JsonTypeInfo type = RequestJson.Of(request);
         IEnumerable<JsonPropertyInfo> members = type.Properties.Where(member => member.PropertyType != typeof(JsonText));
@@ -40,7 +42,7 @@ public sealed class RequestJsonTests
     }
 
     [Fact]
-    public void So_it_is_for_the_members_of_items()
+    public void Null_is_treated_as_omitted_in_list_items()
     {
         MultiAcquireRequest locks = JsonSerializer.Deserialize(
             """{"locks":[{"name":"a","mode":null}]}""",
@@ -65,7 +67,7 @@ public sealed class RequestJsonTests
     [InlineData("""{"mode":"SHARED"}""")]
     [InlineData("""{"mode":1}""")]
     [InlineData("""{"metadata":{"a":"1","a":"1"}}""")]
-    public void What_is_not_in_the_contract_is_refused(string json) =>
+    public void JSON_outside_the_contract_is_rejected(string json) =>
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(json, RequestJson.Of<AcquireRequest>()));
 
     [Theory]
@@ -74,7 +76,7 @@ public sealed class RequestJsonTests
     [InlineData("123456789012345678901234567890")]
     [InlineData("\"\\u00e9\\ud83d\\ude00\"")]
     [InlineData("""{ "b" : 1, "a" : [ ] }""")]
-    public void A_message_body_comes_out_as_it_went_in(string body)
+    public void Message_body_is_preserved_exactly(string body)
     {
         EnqueueRequest request = JsonSerializer.Deserialize($$"""{"body":{{body}}}""", RequestJson.Of<EnqueueRequest>())!;
         var reply = new MessageReply("m", "l", request.Body, 0, 1, DateTimeOffset.UnixEpoch, 500);

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Schedules;
 
-/// <summary>Schedules as the contract shows them.</summary>
+/// <summary>The HTTP contract of schedules. The recipe tests cover their behavior over time.</summary>
 [Collection(SharedService.Name)]
 public sealed class ScheduleEndpointTests(ServiceFixture fixture)
 {
@@ -13,7 +13,7 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
     private string Path => $"/v1/schedules/{_name}";
 
     [Fact]
-    public async Task An_interval_enqueues_one_message_after_the_other()
+    public async Task Interval_schedule_enqueues_messages_with_their_scheduled_time()
     {
         string schedule = $$"""{"queue":"{{_name}}","message":{"body":{"job":1},"priority":3},"everyMs":500}""";
 
@@ -21,7 +21,7 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
         Answer messages = (await fixture.Caller.PostAsync($"/v1/queues/{_name}/dequeue", """{"waitMs":20000}""")).Expect(200);
 
         Assert.Equal(
-            ["name", "queue", "message", "everyMs", "missed", "nextAt", "lastAt", "lastMessageId"],
+            ["name", "queue", "message", "everyMs", "missed", "state", "nextAt", "lastAt", "lastMessageId", "skippedRuns"],
             set.Json.Select(member => member.Key)
         );
         Assert.Equal(
@@ -31,7 +31,8 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
         Assert.Equal("""{"job":1}""", set.Json["message"]!["body"]!.ToJsonString());
         JsonNode message = Assert.Single(messages.Json["messages"]!.AsArray())!;
         Assert.Equal(("""{"job":1}""", 3), (message["body"]!.ToJsonString(), (int)message["priority"]!));
-        await Eventually.TrueAsync("the schedule tells of a later message", async () =>
+        Assert.Equal(set.Text("nextAt"), (string?)message["scheduledAt"]);
+        await Eventually.TrueAsync("the schedule reports a later message", async () =>
             (await fixture.Caller.GetAsync(Path)).Expect(200) is var state
             && state.Json["lastMessageId"] is { } last
             && (string)last! != (string)message["messageId"]!
@@ -40,11 +41,11 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_cron_expression_tells_its_next_time_in_its_time_zone()
+    public async Task Cron_schedule_reports_its_next_run_and_the_canonical_zone_name()
     {
         Answer set = (
             await PutAsync(
-                $$"""{"queue":"{{_name}}","message":{"body":null},"cron":"30 2 * * *","timeZone":"Asia/Tokyo","missed":"skip"}"""
+                $$"""{"queue":"{{_name}}","message":{"body":null},"cron":"30 2 * * *","timeZone":"asia/TOKYO","missed":"skip"}"""
             )
         ).Expect(200);
 
@@ -61,7 +62,29 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repeated_request_is_answered_as_the_first_one()
+    public async Task Pause_and_resume_return_the_schedule_in_its_new_state()
+    {
+        (await fixture.Caller.PostAsync($"{Path}/pause", null)).ExpectProblem(404, "not-found");
+        Answer set = (await PutAsync($$"""{"queue":"{{_name}}","message":{"body":1},"everyMs":3600000}""")).Expect(200);
+
+        Answer paused = (await fixture.Caller.PostAsync($"{Path}/pause", null)).Expect(200);
+        Answer resumed = (await fixture.Caller.PostAsync($"{Path}/resume", null)).Expect(200);
+
+        Assert.Equal(("paused", null), (paused.Text("state"), paused.Json["nextAt"]));
+        Assert.Equal(set.Body, resumed.Body);
+        (await DeleteAsync()).Expect(204);
+    }
+
+    [Fact]
+    public async Task Quartz_expression_is_rejected_with_the_equivalent()
+    {
+        Answer rejected = await PutAsync("""{"queue":"q","message":{"body":1},"cron":"0 0 9 ? * 2-6"}""");
+
+        Assert.Matches(@"Quartz.*'0 0 9 \* \* 1-5'", rejected.ExpectProblem(400, "invalid-request").Text("detail"));
+    }
+
+    [Fact]
+    public async Task Retry_with_the_same_key_returns_the_first_response_and_creates_nothing()
     {
         string schedule = $$"""{"queue":"{{_name}}","message":{"body":1},"everyMs":3600000}""";
         (string, string) key = ("Idempotency-Key", _name);
@@ -87,16 +110,16 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
     [InlineData("""{"queue":"q","message":{"body":1},"cron":"* * * * *","timeZone":"../../../dev/zero"}""", "timeZone")]
     [InlineData("""{"queue":"q","message":{"body":1},"everyMs":500,"timeZone":"UTC"}""", "timeZone")]
     [InlineData("""{"queue":"q","message":{"body":1},"everyMs":500,"missed":"twice"}""", "missed")]
-    public async Task Bad_input_is_refused_and_makes_no_schedule(string body, string member)
+    public async Task Invalid_request_is_rejected_and_creates_no_schedule(string body, string field)
     {
-        Answer refused = await PutAsync(body);
+        Answer rejected = await PutAsync(body);
 
-        refused.ExpectProblem(400, "invalid-request").ExpectErrors(member);
+        rejected.ExpectProblem(400, "invalid-request").ExpectErrors(field);
         (await fixture.Caller.GetAsync(Path)).Expect(404);
     }
 
     [Fact]
-    public async Task A_message_that_is_too_large_is_refused() =>
+    public async Task Oversized_message_is_rejected() =>
         (await PutAsync($$"""{"queue":"q","message":{"body":"{{new string('x', 16 * 1024)}}"},"everyMs":500}"""))
             .ExpectProblem(413, "too-large")
             .ExpectErrors("message.body");

@@ -3,14 +3,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Semaphores;
 
-/// <summary>Semaphores as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of semaphores. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public class SemaphoreEndpointTests(ServiceFixture fixture)
 {
     private readonly string _semaphore = $"/v1/semaphores/semaphore-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task A_lease_on_permits_has_the_contracts_shape_and_everybody_sees_it()
+    public async Task Acquire_returns_the_documented_fields_and_the_holder_is_visible()
     {
         Answer granted = (
             await PostAsync("acquire", """{"permits":2,"limit":5,"ttlMs":45000,"owner":"me","metadata":{"job":"42"}}""")
@@ -35,7 +35,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_holder_that_comes_again_with_its_lease_gets_it_back_and_no_further_permits()
+    public async Task Acquire_with_the_current_lease_id_returns_it_without_more_permits()
     {
         Answer granted = (await PostAsync("acquire", """{"permits":2,"limit":2,"ttlMs":5000}""")).Expect(200);
 
@@ -48,7 +48,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_pool_says_which_members_are_whose()
+    public async Task Pool_reports_the_members_of_each_holder()
     {
         Answer set = (await PutAsync("""{"members":["gpu-0","gpu-1"]}""")).Expect(200);
         Assert.Equal(["name", "limit", "available", "members", "holders", "waiters", "queueLength"], set.Json.Select(member => member.Key));
@@ -62,7 +62,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_gets_no_permits_is_told_why()
+    public async Task Failed_acquire_reports_its_cause()
     {
         (await PostAsync("acquire")).ExpectProblem(404, "not-found");
         (await PutAsync("""{"limit":2}""")).Expect(200);
@@ -81,7 +81,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Settings_are_changed_on_conditions_and_removed()
+    public async Task Semaphore_is_updated_conditionally_and_deleted()
     {
         string tag = (await PutAsync("""{"limit":2}""", ("If-None-Match", "*"))).Expect(200).Headers["ETag"];
         (await PutAsync("""{"limit":3}""", ("If-None-Match", "*"))).ExpectProblem(412, "precondition-failed");
@@ -102,7 +102,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repetition_is_told_what_it_has_set_whatever_others_did_since()
+    public async Task Replay_returns_the_original_settings_despite_later_changes()
     {
         (string, string) key = ("Idempotency-Key", _semaphore);
         Answer first = (await PutAsync("""{"limit":1}""", key)).Expect(200);
@@ -120,7 +120,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_list_has_those_that_were_set_and_those_in_use()
+    public async Task List_has_configured_semaphores_and_those_in_use()
     {
         string prefix = $"list-{Guid.NewGuid():n}";
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/semaphores/{prefix}-b", """{"limit":2}""")).Expect(200);
@@ -137,7 +137,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Whoever_follows_it_is_told_what_happens()
+    public async Task Semaphore_stream_reports_each_change()
     {
         using EventReader events = await EventReader.OpenAsync(fixture.Service.Http, $"{_semaphore}/events");
         Assert.Equal(0, (int)(await events.NextAsync()).Data["limit"]!);
@@ -160,7 +160,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limit":5,"waitMs":600001}""", "waitMs")]
     [InlineData("""{"limit":5,"owner":""}""", "owner")]
     [InlineData("""{"limit":5,"mode":"shared"}""", "mode")]
-    public async Task A_bad_acquisition_is_refused_and_changes_nothing(string body, string member)
+    public async Task Invalid_acquire_is_rejected_and_changes_nothing(string body, string member)
     {
         (await PostAsync("acquire", body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
         (await fixture.Caller.GetAsync(_semaphore)).ExpectProblem(404, "not-found");
@@ -175,7 +175,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [InlineData("""{"members":["a",".b"]}""", "members[1]")]
     [InlineData("""{"members":["a",null]}""", "members[1]")]
     [InlineData("""{"members":"a"}""", "members")]
-    public async Task Bad_settings_are_refused_and_change_nothing(string body, string member)
+    public async Task Invalid_settings_are_rejected_and_change_nothing(string body, string member)
     {
         (await PutAsync(body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
         (await fixture.Caller.GetAsync(_semaphore)).ExpectProblem(404, "not-found");
@@ -185,7 +185,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [InlineData("?force=yes")]
     [InlineData("?force=true&force=true")]
     [InlineData("?because=x")]
-    public async Task A_bad_removal_is_refused(string query) => (await DeleteAsync(query)).ExpectProblem(400, "invalid-request");
+    public async Task Invalid_delete_is_rejected(string query) => (await DeleteAsync(query)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> PostAsync(string verb, string? body = null) => fixture.Caller.PostAsync($"{_semaphore}/{verb}", body);
 

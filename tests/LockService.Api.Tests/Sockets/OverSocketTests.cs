@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Sockets;
 
-/// <summary>The service of the other tests, spoken to through a socket.</summary>
+/// <summary>A service fixture whose requests go through a WebSocket.</summary>
 public sealed class SocketFixture : ServiceFixture
 {
     private protected override async Task<Caller> NewCallerAsync() =>
@@ -27,22 +27,22 @@ public sealed class SharedSocket : ICollectionFixture<SocketFixture>
     public const string Name = "socket";
 }
 
-/// <summary>The contract of locks holds through a socket, too.</summary>
+/// <summary>Runs the lock tests over a WebSocket.</summary>
 [Collection(SharedSocket.Name)]
 public sealed class LocksOverSocketTests(SocketFixture fixture) : LockEndpointTests(fixture);
 
-/// <summary>Names are the same.</summary>
+/// <summary>Runs the name tests over a WebSocket.</summary>
 [Collection(SharedSocket.Name)]
 public sealed class NamesOverSocketTests(SocketFixture fixture) : NameTests(fixture);
 
-/// <summary>That of counters.</summary>
+/// <summary>Runs the counter tests over a WebSocket.</summary>
 [Collection(SharedSocket.Name)]
 public sealed class CountersOverSocketTests(SocketFixture fixture) : CounterEndpointTests(fixture);
 
-/// <summary>That of queues.</summary>
+/// <summary>Runs the queue tests over a WebSocket.</summary>
 [Collection(SharedSocket.Name)]
 public sealed class QueuesOverSocketTests(SocketFixture fixture) : QueueEndpointTests(fixture);
 
-/// <summary>That of semaphores.</summary>
+/// <summary>Runs the semaphore tests over a WebSocket.</summary>
 [Collection(SharedSocket.Name)]
 public sealed class SemaphoresOverSocketTests(SocketFixture fixture) : SemaphoreEndpointTests(fixture);

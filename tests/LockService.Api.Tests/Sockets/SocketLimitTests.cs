@@ -14,19 +14,19 @@ using Xunit;
 
 namespace LockService.Api.Tests.Sockets;
 
-/// <summary>What a socket may cost the service.</summary>
+/// <summary>The limits on the resources that a WebSocket can use.</summary>
 public sealed class SocketLimitTests
 {
     [Fact]
-    public async Task Sockets_are_counted_and_those_beyond_the_limit_refused()
+    public async Task WebSocket_beyond_the_limit_is_rejected()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxConnections=4");
+        await using InProcessService service = await InProcessService.StartAsync("MaxConnections=4");
         List<SocketClient> open = [];
         WebSocketException refused = await Assert.ThrowsAsync<WebSocketException>(async () =>
         {
             while (open.Count < 5)
             {
-                open.Add(await SocketClient.ConnectAsync(service.Process.Address));
+                open.Add(await SocketClient.ConnectAsync(service.Address));
             }
         });
 
@@ -36,11 +36,12 @@ public sealed class SocketLimitTests
         open.ForEach(client => client.Dispose());
     }
 
-    /// <summary>400 MB of white space, with 256 MiB of memory.</summary>
+    /// <summary>Sends 400 MB of whitespace with a heap of 256 MiB.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Requests_that_wait_do_not_keep_their_bodies()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
+        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
         using SocketClient client = await SocketClient.ConnectAsync(service.Process.Address);
         string space = new(' ', 1_000_000);
@@ -58,7 +59,7 @@ public sealed class SocketLimitTests
     }
 
     [Fact]
-    public void What_a_lasting_request_would_keep_for_nothing_is_refused()
+    public void Unused_data_that_a_long_request_would_retain_is_rejected()
     {
         Assert.False(SocketMessage.Read("""{"id":1,"get":"/v1/locks/a/events","body":{}}"""u8)[0].Errors.None);
         Assert.False(
@@ -71,9 +72,10 @@ public sealed class SocketLimitTests
     }
 
     [Fact]
-    public async Task An_instance_that_shuts_down_answers_what_was_asked_and_closes_all_connections()
+    [Trait("Category", "Integration")]
+    public async Task Shutdown_responds_to_requests_in_flight_and_closes_all_connections()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("DrainDelayMs=0");
+        await using StandaloneService service = await StandaloneService.StartAsync("DrainDelayMs=0");
         using var silent = new ClientWebSocket();
         silent.Options.AddSubProtocol("lockservice.v1");
         await silent.ConnectAsync(new UriBuilder(service.Process.Address) { Scheme = "ws", Path = "/v1/socket" }.Uri, default);
@@ -82,7 +84,9 @@ public sealed class SocketLimitTests
         await client.SendAsync(
             """[{"id":"wait","post":"/v1/locks/a/acquire","body":{"waitMs":600000}},{"id":"events","get":"/v1/locks/a/events"}]"""
         );
-        await Eventually.TrueAsync("one waits", async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
+        await Eventually.TrueAsync("one client is waiting", async () =>
+            (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1
+        );
 
         await service.Process.TerminateAsync();
 
@@ -96,7 +100,7 @@ public sealed class SocketLimitTests
     }
 
     [Fact]
-    public void A_request_does_not_keep_the_message_that_it_came_in()
+    public void Request_does_not_retain_its_message_buffer()
     {
         string message = """{"id":1,"post":"/v1/locks/a/acquire","body":{"waitMs":600000}}""" + new string(' ', 1_000_000);
 
@@ -107,7 +111,7 @@ public sealed class SocketLimitTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_hung_up_half_written_is_none()
+    public async Task Partial_response_of_a_cancelled_request_is_discarded()
     {
         using var socket = new SilentSocket();
         var output = new SocketOutput(socket, () => { }, TimeProvider.System, _ => { });
@@ -115,7 +119,7 @@ public sealed class SocketLimitTests
 
         await exchange.RunAsync(WriteHalfAsync, new FeatureCollection(), scopes: null!, forget: () => { });
 
-        await Eventually.CompletesAsync("it is sent", output.EndAsync());
+        await Eventually.CompletesAsync("the message is sent", output.EndAsync());
         Assert.Equal("""{"id":1,"status":499}""", Assert.Single(socket.Sent));
 
         async Task WriteHalfAsync(HttpContext context)
@@ -128,37 +132,33 @@ public sealed class SocketLimitTests
     }
 
     [Fact]
-    public async Task Nobody_waits_for_room_on_a_connection_that_is_over()
+    public async Task Closed_connection_releases_blocked_writers()
     {
         using var socket = new SilentSocket { Reading = new TaskCompletionSource() };
         bool isCut = false;
         var output = new SocketOutput(socket, () => isCut = true, TimeProvider.System, _ => { });
         output.Add(Write, 1);
-        await Eventually.TrueAsync("it is being sent", () => socket.Sent.Count == 1);
+        await Eventually.TrueAsync("the message is being sent", () => socket.Sent.Count == 1);
         output.Add(Write, 2_000_000);
         Task room = output.RoomAsync();
         Assert.False(room.IsCompleted);
 
         socket.Reading.SetException(new WebSocketException("The client has gone."));
 
-        await Eventually.CompletesAsync("there is room", room);
+        await Eventually.CompletesAsync("the blocked writer is released", room);
         Assert.True(isCut);
 
         static void Write(IBufferWriter<byte> buffer, int length) => buffer.Write(new byte[length]);
     }
 
     [Fact]
-    public async Task What_a_client_does_not_read_counts_with_all_unread_answers()
+    public async Task Unread_output_counts_toward_the_unread_response_limit()
     {
         using var socket = new SilentSocket { Reading = new TaskCompletionSource() };
         bool isCut = false;
-        var unread = new UnreadAnswers(
-            new GuardOptions { MaxUnreadBytes = 1_000_000 },
-            TimeProvider.System,
-            NullLogger<UnreadAnswers>.Instance
-        );
-        var waiting = new UnreadAnswer("silent", () => isCut = true);
-        unread.Count(new UnreadAnswer("other", () => Assert.Fail("It has less to read.")), 1);
+        var unread = new UnreadResponses(maxBytes: 1_000_000, TimeProvider.System, NullLogger<UnreadResponses>.Instance);
+        var waiting = new UnreadResponse("silent", () => isCut = true);
+        unread.Count(new UnreadResponse("other", () => Assert.Fail("It has less to read.")), 1);
         var output = new SocketOutput(socket, () => { }, TimeProvider.System, change => unread.Count(waiting, change));
 
         output.Add(Write, 900_000);
@@ -170,13 +170,13 @@ public sealed class SocketLimitTests
         Assert.True(isCut);
 
         socket.Reading.SetResult();
-        await Eventually.CompletesAsync("all is read", output.EndAsync());
+        await Eventually.CompletesAsync("all output is read", output.EndAsync());
 
         static void Write(IBufferWriter<byte> buffer, int length) => buffer.Write(new byte[length]);
     }
 
     [Fact]
-    public async Task What_a_client_has_read_is_not_counted_any_more()
+    public async Task Output_stops_counting_once_it_is_read()
     {
         using var socket = new SilentSocket();
         int waiting = 0;
@@ -187,16 +187,16 @@ public sealed class SocketLimitTests
             output.Add(static (buffer, length) => buffer.Write(new byte[length]), 100_000);
         }
 
-        await Eventually.CompletesAsync("all is read", output.EndAsync());
+        await Eventually.CompletesAsync("all output is read", output.EndAsync());
         Assert.Equal(0, waiting);
     }
 
-    /// <summary>Keeps what it is given to send.</summary>
+    /// <summary>A WebSocket that records the messages sent to it.</summary>
     private sealed class SilentSocket : WebSocket
     {
         internal List<string> Sent { get; } = [];
 
-        /// <summary>Completes when the client has read; null if it always does.</summary>
+        /// <summary>Completes when the simulated client reads; null if it reads immediately.</summary>
         internal TaskCompletionSource? Reading { get; init; }
 
         public override WebSocketCloseStatus? CloseStatus => null;

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Sockets;
 
-/// <summary>What is special about requests that come through a socket. That they are served like all others is tested with the endpoints.</summary>
+/// <summary>Behavior specific to the WebSocket transport. The endpoint tests also run over it.</summary>
 [Collection(SharedService.Name)]
 public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
 {
@@ -21,7 +21,7 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Requests_are_answered_when_they_are_ready_and_in_any_order()
+    public async Task Responses_are_sent_as_they_complete_in_any_order()
     {
         string lease = (string)(await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}"""))["body"]!["leaseId"]!;
         Task<JsonObject> waiting = _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}}""");
@@ -38,31 +38,31 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_array_has_many_requests_and_each_its_own_answer()
+    public async Task Each_request_in_an_array_gets_its_own_response()
     {
         await _client.SendAsync(
             $"[{string.Join(',', Enumerable.Range(0, 1_000).Select(i => $$$"""{"id":"n{{{i}}}","post":"/v1/counters/{{{_name}}}/increment"}"""))}]"
         );
 
-        await Eventually.TrueAsync("all are answered", () => _client.Others.Count == 1_000);
+        await Eventually.TrueAsync("all responses arrive", () => _client.Others.Count == 1_000);
         Assert.Equal(Enumerable.Range(1, 1_000), _client.Others.Select(one => (int)one["body"]!["value"]!).Order());
         Assert.Equal(1_000, _client.Others.Select(one => (string)one["id"]!).Distinct().Count());
     }
 
     [Fact]
-    public async Task An_id_may_be_used_again_as_soon_as_its_answer_is_there()
+    public async Task Id_can_be_reused_once_its_response_has_arrived()
     {
         for (int i = 1; i <= 300; i++)
         {
             await _client.SendAsync($$$"""{"id":"again","post":"/v1/counters/{{{_name}}}/increment"}""");
-            await Eventually.TrueAsync("it is answered", () => _client.Others.Count == i);
+            await Eventually.TrueAsync("the response arrives", () => _client.Others.Count == i);
         }
 
         Assert.All(_client.Others, answer => Assert.Equal(200, (int)answer["status"]!));
     }
 
     [Fact]
-    public async Task A_key_keeps_a_request_from_being_carried_out_twice()
+    public async Task Idempotency_key_prevents_a_second_execution()
     {
         string request = $$$"""{"post":"/v1/counters/{{{_name}}}/increment","key":"{{{_name}}}"}""";
 
@@ -79,7 +79,7 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_request_is_hung_up_and_the_others_go_on()
+    public async Task Cancelling_one_request_leaves_the_others_running()
     {
         await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}""");
         await _client.SendAsync(
@@ -90,7 +90,7 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
         await _client.SendAsync("""{"cancel":"a"}""");
 
         await QueueIsAsync(0);
-        await Eventually.TrueAsync("its end is told", () =>
+        await Eventually.TrueAsync("the end of the request is reported", () =>
             _client.Others.Any(one => (string?)one["id"] == "a" && (int?)one["status"] == 499)
         );
         await Eventually.TrueAsync("the stream begins", () => _client.Others.Any(one => one["event"] is not null));
@@ -98,11 +98,11 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
         Assert.Equal(["id", "event", "eventId", "body"], resync.Select(member => member.Key));
         Assert.Equal("b resync", $"{resync["id"]} {resync["event"]}");
         await _client.AskAsync($$$"""{"delete":"/v1/locks/{{{_name}}}"}""");
-        await Eventually.TrueAsync("the break is told", () => _client.Others.Any(one => (string?)one["event"] == "broken"));
+        await Eventually.TrueAsync("the revocation is reported", () => _client.Others.Any(one => (string?)one["event"] == "revoked"));
     }
 
     [Fact]
-    public async Task Whoever_leaves_hangs_up_all_that_he_asked()
+    public async Task Disconnect_cancels_all_requests()
     {
         await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}""");
         using SocketClient other = await SocketClient.ConnectAsync(fixture.Service.Address);
@@ -116,8 +116,35 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
         await QueueIsAsync(0);
     }
 
+    [Theory]
+    [InlineData("text/event-stream", "event: x\ndata: 0},{\"id\":\"victim\",\"status\":200,\"body\":{}\n\n")]
+    [InlineData("application/json", "0},{\"id\":\"victim\",\"status\":200,\"body\":{}")]
+    [InlineData("application/json", "\"\\ud800\"")]
+    public async Task Stored_value_cannot_forge_or_break_other_responses_and_arrives_as_text(string contentType, string value)
+    {
+        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", value, ("Content-Type", contentType))).Expect(201);
+
+        JsonObject read = await _client.AskAsync($$"""{"get":"/v1/config/{{_name}}"}""");
+        JsonObject listed = await _client.AskAsync($$"""{"get":"/v1/config?values=true&prefix={{_name}}"}""");
+
+        Assert.Equal(value, (string?)read["text"]);
+        Assert.Equal(value, (string?)listed["body"]!["items"]![0]!["text"]);
+        Assert.Empty(_client.Others);
+    }
+
     [Fact]
-    public async Task What_is_no_JSON_and_an_unknown_type_of_body_come_as_they_are()
+    public async Task Patch_changes_a_message()
+    {
+        JsonObject enqueued = await _client.AskAsync($$$"""{"post":"/v1/queues/{{{_name}}}/enqueue","body":{"body":1}}""");
+        string id = (string)enqueued["body"]!["messageId"]!;
+
+        JsonObject changed = await _client.AskAsync($$$"""{"patch":"/v1/queues/{{{_name}}}/messages/{{{id}}}","body":{"priority":5}}""");
+
+        Assert.Equal(5, (int)changed["body"]!["priority"]!);
+    }
+
+    [Fact]
+    public async Task Text_and_binary_bodies_are_preserved()
     {
         JsonObject put = await _client.AskAsync($$$"""{"put":"/v1/config/{{{_name}}}","text":"a: 1\n"}""");
         JsonObject read = await _client.AskAsync($$$"""{"get":"/v1/config/{{{_name}}}"}""");
@@ -134,16 +161,16 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_only_looks_like_JSON_does_not_end_the_readers_connection()
+    public async Task Invalid_JSON_value_does_not_break_the_readers_connection()
     {
-        // A text with a byte that no UTF-8 has. A message with it would be refused by every client.
+        // A JSON string with an invalid UTF-8 byte. Every client would reject a text message that contained it.
         await _client.AskAsync($$$"""{"put":"/v1/config/{{{_name}}}","base64":"Iv8i","headers":{"Content-Type":"application/json"}}""");
 
         Assert.Equal("Iv8i", (string)(await _client.AskAsync($$$"""{"get":"/v1/config/{{{_name}}}"}"""))["base64"]!);
     }
 
     [Fact]
-    public async Task Whoever_closes_the_connection_while_he_waits_is_answered_that_it_is_closed()
+    public async Task Close_handshake_completes_while_a_request_is_waiting()
     {
         await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}""");
         using SocketClient other = await SocketClient.ConnectAsync(fixture.Service.Address);
@@ -168,11 +195,11 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     [InlineData("""{"id":7,"get":"/v1/locks","more":1}""", "more")]
     [InlineData("""{"id":7,"get":"/v1/locks/%00"}""", "get")]
     [InlineData("""{"id":9,"get":"/v1/locks/\ud800"}""", "message")]
-    public async Task What_is_no_request_is_refused_and_the_connection_goes_on(string message, string member)
+    public async Task Malformed_request_is_rejected_and_the_connection_stays_open(string message, string member)
     {
         await _client.SendAsync(message);
 
-        await Eventually.TrueAsync("it is refused", () => !_client.Others.IsEmpty);
+        await Eventually.TrueAsync("the request is rejected", () => !_client.Others.IsEmpty);
         JsonObject refusal = Assert.Single(_client.Others);
         Assert.Equal(message.Contains('7') ? "7" : "null", refusal["id"]?.ToJsonString() ?? "null");
         Assert.Equal("400 invalid-request", $"{refusal["status"]} {refusal["body"]!["code"]}");
@@ -181,7 +208,7 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_that_is_too_long_ends_the_connection()
+    public async Task Oversized_message_closes_the_connection()
     {
         await _client.SendAsync($$$"""{"id":1,"post":"/v1/queues/{{{_name}}}/enqueue","body":"{{{new string('x', 5 * 1024 * 1024)}}}"}""");
 
@@ -190,7 +217,7 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_request_without_an_upgrade_is_told_what_to_do() =>
+    public async Task Request_without_an_upgrade_gets_an_explanation() =>
         (await fixture.Caller.GetAsync("/v1/socket")).ExpectProblem(400, "invalid-request");
 
     private Task QueueIsAsync(int length) =>

@@ -4,12 +4,12 @@ using Xunit;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>The endpoint that names what callers contend for.</summary>
+/// <summary>The endpoint that lists the most contended resources.</summary>
 [Collection(SharedMeasuredService.Name)]
 public sealed class HotEndpointTests(MeasuredService service)
 {
     [Fact]
-    public async Task A_lock_for_which_callers_wait_is_hot_by_every_measure()
+    public async Task Contended_lock_is_listed_for_every_measure()
     {
         string name = $"hot-{Guid.NewGuid():n}";
         string first = (await service.Caller.PostAsync($"/v1/locks/{name}/acquire")).Expect(200).Text("leaseId");
@@ -29,7 +29,7 @@ public sealed class HotEndpointTests(MeasuredService service)
             Assert.Equal(300_000, (long)answer["windowMs"]!);
             JsonNode hot = answer["items"]!.AsArray().Single(item => (string)item!["name"]! == name)!;
             Assert.Equal("locks", (string)hot["kind"]!);
-            Assert.Equal((2, 1, 1), ((long)hot["grants"]!, (long)hot["refusals"]!, (long)hot["waits"]!));
+            Assert.Equal((2, 1, 1), ((long)hot["grants"]!, (long)hot["rejections"]!, (long)hot["waits"]!));
             Assert.True((long)hot["waitedMs"]! > 0 && (long)hot["heldMs"]! > 0, hot.ToJsonString());
         }
     }
@@ -41,6 +41,6 @@ public sealed class HotEndpointTests(MeasuredService service)
     [InlineData("limit=101", "limit")]
     [InlineData("limit=many&by=", "by", "limit")]
     [InlineData("prefix=a", "prefix")]
-    public async Task What_cannot_be_asked_is_refused(string query, params string[] wrong) =>
+    public async Task Invalid_query_is_rejected(string query, params string[] wrong) =>
         (await service.Caller.GetAsync($"/v1/hot?{query}")).ExpectProblem(400, "invalid-request").ExpectErrors(wrong);
 }

@@ -3,10 +3,10 @@ using Xunit;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>A service whose metrics, traces and logs somebody reads.</summary>
+/// <summary>A service whose metrics, traces and logs the tests collect.</summary>
 public sealed class MeasuredService : IAsyncLifetime
 {
-    private ServiceAlone _service = null!;
+    private StandaloneService _service = null!;
 
     internal OtlpReceiver Receiver { get; private set; } = null!;
 
@@ -17,7 +17,7 @@ public sealed class MeasuredService : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Receiver = await OtlpReceiver.StartAsync();
-        _service = await ServiceAlone.StartAsync(
+        _service = await StandaloneService.StartAsync(
             Receiver.Environment,
             ["SweepIntervalMs=1000", "MetricNames=locks/listed,locks/team/*,queues/listed"]
         );

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>What Prometheus reads, and what dashboards, alerts and the page about metrics make of it.</summary>
+/// <summary>The Prometheus metrics, and their use in the dashboards, alerts and monitoring guide.</summary>
 [Collection(SharedMeasuredService.Name)]
 public sealed partial class MetricsTests(MeasuredService service)
 {
@@ -14,32 +14,67 @@ public sealed partial class MetricsTests(MeasuredService service)
     private static IEnumerable<string> Dashboards => Directory.EnumerateFiles(Repository.File("deploy/dashboards"), "*.json");
 
     [Fact]
-    public async Task What_dashboards_alerts_and_the_page_name_is_measured_and_the_page_leaves_out_nothing()
+    [Trait("Category", "Integration")]
+    public async Task Metrics_in_dashboards_alerts_and_docs_exist_and_all_metrics_are_documented()
     {
         await UseAsync();
         string[] wanted =
         [
             .. Dashboards.SelectMany(Expressions).Append(await File.ReadAllTextAsync(s_alerts)).SelectMany(NamesIn).Distinct(),
         ];
-        string[] told = [.. NamesIn(await File.ReadAllTextAsync(Repository.File("docs/metrics.md"))).Distinct()];
+        string[] told = [.. NamesIn(await File.ReadAllTextAsync(Repository.File("docs/operations/monitoring.md"))).Distinct()];
         Assert.True(wanted.Length > 30, $"only {wanted.Length} names were found");
 
-        // The exporter repeats an answer for 300 ms, which may be that for the test before.
+        // The exporter caches its response for 300 ms, so the first one may predate this test.
         string[] late = ["lockservice_queues_ready", "lockservice_queues_wait_seconds", "lockservice_leases_hold_seconds"];
         string text = "";
-        await Eventually.TrueAsync("the use and the messages of all queues were counted", async () =>
+        await Eventually.TrueAsync("the requests and the queue depths appear in the metrics", async () =>
         {
             text = (await service.Caller.GetAsync("/metrics")).Expect(200).Body;
             return late.All(name => text.Contains(name, StringComparison.Ordinal));
         });
 
+        Assert.Matches("resilience_polly_strategy_events_total.*pipeline_name=\"zookeeper-write\"", text);
         Assert.Empty(wanted.Concat(told).Except(NamesIn(text)));
         Assert.Empty(Families().Matches(text).Select(family => family.Groups[1].Value).Where(IsOurs).Except(told));
-        await Promtool.CheckAsync(text, "check", "metrics");
+        await Promtool.CheckAsync(RuntimeCounts().Replace(text, "${name}_value"), "check", "metrics");
     }
 
     [Fact]
-    public async Task Alerts_do_what_their_tests_say()
+    public async Task Request_duration_has_the_standard_labels_and_includes_tunnelled_requests()
+    {
+        using SocketClient socket = await SocketClient.ConnectAsync(service.Address, default);
+
+        (await service.Caller.PostAsync("/v1/counters/measured/increment")).Expect(200);
+        await socket.AskAsync("""{"post":"/v1/counters/measured/increment"}""");
+
+        string[] common = ["http_route=\"/v1/counters/{name}/increment\"", "http_response_status_code=\"200\"", "url_scheme=\"http\""];
+        await WaitForRequestSeriesAsync(service.Caller, [.. common, "network_protocol_version=\"1.1\""]);
+        await WaitForRequestSeriesAsync(service.Caller, [.. common, "network_protocol_name=\"websocket\""]);
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Server_errors_have_their_problem_code_as_error_type()
+    {
+        await using ServiceProcess offline = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
+        var caller = new Caller(offline.Http);
+        using SocketClient socket = await SocketClient.ConnectAsync(offline.Address, default);
+
+        (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
+        await socket.AskAsync("""{"get":"/v1/counters/a"}""");
+
+        await WaitForRequestSeriesAsync(caller, "error_type=\"store-unavailable\"", "http_route=\"/readyz\"");
+        await WaitForRequestSeriesAsync(caller, "error_type=\"store-unavailable\"", "network_protocol_name=\"websocket\"");
+    }
+
+    [Fact]
+    public Task Runtime_instruments_ending_in_count_are_sent_to_the_collector() =>
+        Eventually.TrueAsync("the metric has arrived", () => service.Receiver.Has("/v1/metrics", "dotnet.thread_pool.thread.count"));
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Alert_rules_pass_their_unit_tests()
     {
         await Promtool.CheckAsync("", "check", "rules", s_alerts);
         await Promtool.CheckAsync("", "test", "rules", Repository.File("tests/LockService.Api.Tests/Telemetry/alerts.test.yaml"));
@@ -69,7 +104,8 @@ public sealed partial class MetricsTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task Prometheus_understands_every_panel()
+    [Trait("Category", "Integration")]
+    public async Task Every_dashboard_query_is_valid_PromQL()
     {
         string[] expressions = [.. Dashboards.SelectMany(Expressions)];
         string rules = string.Join(
@@ -90,7 +126,16 @@ public sealed partial class MetricsTests(MeasuredService service)
         }
     }
 
-    /// <summary>Does once what is measured only when it happens.</summary>
+    private static Task WaitForRequestSeriesAsync(Caller caller, params string[] labels) =>
+        Eventually.TrueAsync($"a request series has {string.Join(", ", labels)}", async () =>
+            (await caller.GetAsync("/metrics"))
+                .Expect(200)
+                .Body.Split('\n')
+                .Where(line => line.StartsWith("http_server_request_duration_seconds_count", StringComparison.Ordinal))
+                .Any(line => labels.All(label => line.Contains(label, StringComparison.Ordinal)))
+        );
+
+    /// <summary>Triggers the metrics that appear only after their first event.</summary>
     private async Task UseAsync()
     {
         string lease = (await service.Caller.PostAsync("/v1/locks/used/acquire")).Expect(200).Text("leaseId");
@@ -104,7 +149,9 @@ public sealed partial class MetricsTests(MeasuredService service)
         from target in panel!["targets"] as JsonArray ?? []
         select (string)target!["expr"]!;
 
-    /// <summary>The names of metrics in a text. Labels begin like those of HTTP, and are in braces or behind "by".</summary>
+    /// <summary>
+    /// Finds the metric names in a text. Labels, in braces or after "by", are removed first because some have the same prefix as metrics.
+    /// </summary>
     private static IEnumerable<string> NamesIn(string text) => Names().Matches(Labels().Replace(text, "")).Select(name => name.Value);
 
     private static bool IsOurs(string family) =>
@@ -115,6 +162,13 @@ public sealed partial class MetricsTests(MeasuredService service)
 
     [GeneratedRegex(@"\b(lockservice|zookeeper|http|kestrel|dotnet)_[a-z_]+")]
     private static partial Regex Names();
+
+    /// <summary>
+    /// OpenTelemetry's standard names for some runtime gauges end in <c>count</c>. Prometheus accepts them, but promtool's style check
+    /// reserves that suffix for histograms, so they are renamed before that check.
+    /// </summary>
+    [GeneratedRegex(@"\b(?<name>dotnet_\w+)_count\b")]
+    private static partial Regex RuntimeCounts();
 
     [GeneratedRegex(@"^# TYPE (\S+)", RegexOptions.Multiline)]
     private static partial Regex Families();

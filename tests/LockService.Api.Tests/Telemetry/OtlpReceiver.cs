@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>Takes in what services send by OTLP over HTTP, as a collector does.</summary>
+/// <summary>A minimal collector that receives OTLP over HTTP.</summary>
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly WebApplication _server;
@@ -14,7 +14,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     private OtlpReceiver(WebApplication server) => _server = server;
 
-    /// <summary>The variables that have a service send everything here, soon.</summary>
+    /// <summary>The environment variables that make a service export here with short delays.</summary>
     internal string[] Environment =>
         [
             $"OTEL_EXPORTER_OTLP_ENDPOINT={_server.Urls.Single()}",
@@ -24,7 +24,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
             "OTEL_METRIC_EXPORT_INTERVAL=1000",
         ];
 
-    /// <summary>All spans that have come.</summary>
+    /// <summary>All spans received so far.</summary>
     internal IReadOnlyList<Span> Spans =>
         [
             .. from request in _received
@@ -46,18 +46,18 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var receiver = new OtlpReceiver(builder.Build());
-        receiver._server.Run(receiver.TakeInAsync);
+        receiver._server.Run(receiver.ReceiveExportAsync);
         await receiver._server.StartAsync();
         return receiver;
     }
 
-    /// <summary>Whether something has come to this path that has the text in it.</summary>
+    /// <summary>Whether a request to this path contained the text.</summary>
     internal bool Has(string path, string text) =>
         _received.Any(request => request.Path == path && request.Body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
-    private async Task TakeInAsync(HttpContext context)
+    private async Task ReceiveExportAsync(HttpContext context)
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
@@ -65,7 +65,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         context.Response.ContentType = "application/x-protobuf";
     }
 
-    /// <summary>The contents of all fields of a protobuf message that have the number.</summary>
+    /// <summary>Returns the values of all fields with the given number in a protobuf message.</summary>
     private static List<ReadOnlyMemory<byte>> Fields(ReadOnlyMemory<byte> message, int number)
     {
         var found = new List<ReadOnlyMemory<byte>>();
@@ -109,5 +109,5 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     }
 }
 
-/// <summary>A span as it was sent. Ids are in hexadecimal.</summary>
+/// <summary>A received span, with hexadecimal ids.</summary>
 internal sealed record Span(string Trace, string Id, string Parent, string Name, IReadOnlyList<string> Links);

@@ -4,12 +4,12 @@ using Xunit;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>Prometheus' own judge of metrics, rules and their tests, from Debian's package <c>prometheus</c>.</summary>
+/// <summary>Runs promtool, from Debian's <c>prometheus</c> package, to check metrics, rules and rule tests.</summary>
 internal static class Promtool
 {
-    /// <summary>Has it check something. The test fails with what it says if it finds anything.</summary>
-    /// <param name="input">What it reads.</param>
-    /// <param name="arguments">What it is to do.</param>
+    /// <summary>Runs promtool, and fails the test with its output if it reports an error.</summary>
+    /// <param name="input">The standard input.</param>
+    /// <param name="arguments">The command-line arguments.</param>
     internal static async Task CheckAsync(string input, params string[] arguments)
     {
         using Process process = Process.Start(

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Telemetry;
 
-/// <summary>What a collector gets when a caller's request is traced.</summary>
+/// <summary>The spans that a collector receives for a traced request.</summary>
 [Collection(SharedMeasuredService.Name)]
 public sealed class TraceTests(MeasuredService service)
 {
     [Theory]
     [InlineData("/v1/locks/{name}/acquire", "acquire", "round", "change", "transaction", "Multi")]
     [InlineData("/v1/counters/{name}/increment", "round", "change", "transaction", "Multi")]
-    public async Task One_trace_leads_from_the_caller_to_ZooKeepers_answer(string route, params string[] parts)
+    public async Task Trace_spans_the_request_from_the_client_to_ZooKeeper(string route, params string[] parts)
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string caller = ActivitySpanId.CreateRandom().ToHexString();
@@ -25,7 +25,7 @@ public sealed class TraceTests(MeasuredService service)
         ).Expect(200);
 
         var path = new List<Span>();
-        await Eventually.TrueAsync("the trace has come", () =>
+        await Eventually.TrueAsync("the trace has arrived", () =>
         {
             path.Clear();
             Span[] spans = [.. service.Receiver.Spans.Where(span => span.Trace == trace)];
@@ -48,7 +48,7 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task A_slow_acquire_shows_the_wait_for_the_holder_the_queues_of_the_instance_and_ZooKeeper()
+    public async Task Slow_acquire_has_spans_for_the_lock_wait_the_internal_queues_and_ZooKeeper()
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string leaseId = (await service.Caller.PostAsync("/v1/locks/slow/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
@@ -58,12 +58,12 @@ public sealed class TraceTests(MeasuredService service)
             ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01")
         );
 
-        await Eventually.TrueAsync("it has entered the queue", () => Has("change", "queued") && Has("transaction", "Multi"));
+        await Eventually.TrueAsync("the waiter has joined the queue", () => Has("change", "queued") && Has("transaction", "Multi"));
         Assert.DoesNotContain(service.Receiver.Spans, span => span.Trace == trace && span.Name == "wait for holder");
         (await service.Caller.PostAsync("/v1/locks/slow/release", $$"""{"leaseId":"{{leaseId}}"}""")).Expect(204);
         (await slow).Expect(200);
 
-        await Eventually.TrueAsync("its wait has ended", () => Has("acquire", "wait for holder") && Has("acquire", "queued"));
+        await Eventually.TrueAsync("the wait has ended", () => Has("acquire", "wait for holder") && Has("acquire", "queued"));
         Assert.True(service.Receiver.Has("/v1/traces", "db.system.name"));
 
         bool Has(string parent, string name) =>
@@ -74,7 +74,23 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task Each_request_through_a_socket_has_a_trace_of_its_own()
+    public async Task Request_that_the_client_did_not_sample_is_not_recorded()
+    {
+        string skipped = ActivityTraceId.CreateRandom().ToHexString();
+        string sampled = ActivityTraceId.CreateRandom().ToHexString();
+        string parent = ActivitySpanId.CreateRandom().ToHexString();
+
+        (await service.Caller.PostAsync("/v1/counters/sampled/increment", null, ("traceparent", $"00-{skipped}-{parent}-00"))).Expect(200);
+        (await service.Caller.PostAsync("/v1/counters/sampled/increment", null, ("traceparent", $"00-{sampled}-{parent}-01"))).Expect(200);
+
+        await Eventually.TrueAsync("the later request has arrived", () =>
+            service.Receiver.Spans.Any(span => span.Trace == sampled && span.Parent == parent)
+        );
+        Assert.DoesNotContain(service.Receiver.Spans, span => span.Trace == skipped);
+    }
+
+    [Fact]
+    public async Task Each_WebSocket_request_has_its_own_trace()
     {
         string opened = ActivityTraceId.CreateRandom().ToHexString();
         string trace = ActivityTraceId.CreateRandom().ToHexString();
@@ -84,7 +100,7 @@ public sealed class TraceTests(MeasuredService service)
         await client.AskAsync("""{"post":"/v1/counters/traced/increment"}""");
         await client.AskAsync($$$"""{"post":"/v1/counters/traced/increment","headers":{"traceparent":"00-{{{trace}}}-{{{caller}}}-01"}}""");
 
-        await Eventually.TrueAsync("the trace has come", () =>
+        await Eventually.TrueAsync("the trace has arrived", () =>
             service.Receiver.Spans.Any(span =>
                 span.Trace == trace && span.Parent == caller && span.Name == "POST /v1/counters/{name}/increment"
             )
@@ -93,7 +109,7 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task What_an_agents_tool_does_lies_in_the_trace_of_its_call()
+    public async Task Tool_request_is_part_of_the_trace_of_its_MCP_call()
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(service.Address, "/mcp"))
@@ -110,7 +126,7 @@ public sealed class TraceTests(MeasuredService service)
 
         Assert.Contains("\"value\":", await (await client.SendAsync(request)).Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
-        await Eventually.TrueAsync("the trace has come", () =>
+        await Eventually.TrueAsync("the trace has arrived", () =>
             service.Receiver.Spans.Any(call =>
                 call.Trace == trace
                 && call.Name == "POST /mcp"
@@ -120,7 +136,7 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task No_lease_id_is_sent_anywhere()
+    public async Task No_lease_id_or_key_is_exported()
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         (string, string) header = ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01");
@@ -128,15 +144,24 @@ public sealed class TraceTests(MeasuredService service)
         (await service.Caller.GetAsync($"/v1/leases/{lease}", header)).Expect(200);
         (await service.Caller.GetAsync($"/v1/leases/{lease}/nowhere", header)).Expect(404);
         (await service.Caller.SendAsync(HttpMethod.Put, $"/v1/leases/{lease}", null, header)).Expect(405);
+        (await service.Caller.GetAsync($"/v1/locks/secret?{lease}", header)).Expect(400);
+        (await service.Caller.GetAsync("/v1/status", header, ("Authorization", $"Bearer {lease}"))).Expect(200);
+        using SocketClient socket = await SocketClient.ConnectAsync(service.Address, default);
+        await socket.AskAsync($$$"""{"get":"/v1/leases/{{{lease}}}","headers":{"traceparent":"{{{header.Item2}}}"}}""");
+        await socket.AskAsync($$$"""{"get":"/nowhere/{{{lease}}}","headers":{"traceparent":"{{{header.Item2}}}"}}""");
         (await service.Caller.PostAsync("/v1/locks/secret/release", $$"""{"leaseId":"{{lease}}"}""", header)).Expect(204);
 
-        await Eventually.TrueAsync("all five requests have come", () =>
-            service.Receiver.Spans.Count(span => span.Trace == trace && span.Name.Split(' ')[0] is "GET" or "POST" or "PUT") >= 5
+        await Eventually.TrueAsync("all nine requests have arrived", () =>
+            service.Receiver.Spans.Count(span => span.Trace == trace && span.Name.Split(' ')[0] is "GET" or "POST" or "PUT") >= 9
         );
+
+        Assert.True(service.Receiver.Has("/v1/traces", "/v1/locks/secret/acquire"), "A path without a secret is recorded.");
+        await Eventually.TrueAsync("the requests are in the metrics", () => service.Receiver.Has("/v1/metrics", "/v1/leases/{leaseId}"));
+        Assert.DoesNotContain(lease, (await service.Caller.GetAsync("/metrics")).Body, StringComparison.Ordinal);
 
         foreach (string signal in new[] { "/v1/traces", "/v1/metrics", "/v1/logs" })
         {
-            await Eventually.TrueAsync($"something has come to {signal}", () => service.Receiver.Has(signal, "lockservice"));
+            await Eventually.TrueAsync($"the collector has received {signal}", () => service.Receiver.Has(signal, "lockservice"));
             Assert.False(service.Receiver.Has(signal, lease), signal);
         }
     }

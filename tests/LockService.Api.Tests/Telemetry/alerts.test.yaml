@@ -1,9 +1,9 @@
-# Run by promtool: what the most important alerts say of metrics that are written down here.
+# Unit tests of the most important alert rules, run by promtool against the time series below.
 rule_files: [../../../deploy/helm/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: an instance that has lost ZooKeeper, beside one that has not
+  - name: only the instance without ZooKeeper alerts
     interval: 1m
     input_series:
       - series: zookeeper_client_sessions{instance="a", state="Connected"}
@@ -21,10 +21,10 @@ tests:
         exp_alerts:
           - exp_labels: { instance: a, severity: critical }
             exp_annotations:
-              summary: a has no connection to ZooKeeper, and answers 503.
-              runbook_url: docs/troubleshooting.md#lockservicewithoutzookeeper
+              summary: a is not connected to ZooKeeper and returns 503.
+              runbook_url: docs/operations/troubleshooting.md#lockservicewithoutzookeeper
 
-  - name: holders of locks that die, and leaders that do not
+  - name: lock leases expire and election leases do not
     interval: 1m
     input_series:
       - series: lockservice_leases_ended_total{kind="locks", reason="released"}
@@ -44,7 +44,7 @@ tests:
           - labels: ALERTS{alertname="LeasesExpire", alertstate="firing", kind="locks", severity="warning"}
             value: 1
 
-  - name: a store that fills up, and names that do not
+  - name: stored bytes approach their limit and names do not
     interval: 1m
     input_series:
       - series: lockservice_store_size_bytes{instance="a"}
@@ -65,7 +65,7 @@ tests:
           - labels: '{alertname="StoreFillsUp"}'
             value: 1
 
-  - name: messages that nobody takes any more
+  - name: ready messages are not consumed
     interval: 1m
     input_series:
       - series: lockservice_queues_ready{instance="a"}

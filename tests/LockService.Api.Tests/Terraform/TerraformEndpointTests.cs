@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Api.Tests.Terraform;
 
-/// <summary>What Terraform's backend for HTTP needs, request by request. Terraform itself is tried in <see cref="TerraformProgramTests"/>.</summary>
+/// <summary>The requests of Terraform's HTTP backend. <see cref="TerraformProgramTests"/> runs Terraform itself.</summary>
 [Collection(SharedService.Name)]
 public sealed class TerraformEndpointTests(ServiceFixture fixture)
 {
@@ -20,7 +20,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     private string Config => $"/v1/config/terraform:{_state}";
 
     [Fact]
-    public async Task A_state_comes_back_as_it_was_written_and_is_a_configuration_key_with_a_history()
+    public async Task State_is_returned_as_written_and_is_a_configuration_key_with_a_history()
     {
         (await fixture.Caller.GetAsync(Path)).ExpectProblem(404, "not-found");
         await LockAsync("a");
@@ -33,7 +33,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
 
         Answer read = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.Equal(("""{ "serial":3 }""", "application/json; charset=utf-8"), (read.Body, read.Headers["Content-Type"]));
-        // What one lock wrote on its way is not kept.
+        // Intermediate writes under the same lock are not kept.
         JsonArray versions = (await fixture.Caller.GetAsync($"{Config}/history")).Expect(200).Json["items"]!.AsArray();
         Assert.Equal(
             ["3 ann@pc lock b", "2 ann@pc lock a"],
@@ -46,7 +46,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_locked_state_is_refused_to_others_and_they_are_told_who_has_it()
+    public async Task Locked_state_rejects_other_clients_and_names_the_holder()
     {
         Assert.Empty((await LockAsync("a")).Expect(200).Body);
         (await LockAsync("a")).Expect(200);
@@ -62,7 +62,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task An_unlock_may_be_repeated_and_a_copy_of_a_lock_that_comes_late_locks_nothing()
+    public async Task Unlock_can_be_retried_and_a_delayed_duplicate_lock_has_no_effect()
     {
         await LockAsync("a");
         (await UnlockAsync("a")).Expect(200);
@@ -75,7 +75,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Only_who_has_the_lock_can_write()
+    public async Task Only_the_lock_holder_can_write()
     {
         await LockAsync("a");
 
@@ -88,7 +88,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Without_locks_writes_succeed_one_after_the_other_and_leave_no_lock()
+    public async Task Writes_without_locking_succeed_in_turn_and_leave_no_lock()
     {
         Answer[] written = await Task.WhenAll(Enumerable.Range(0, 4).Select(i => WriteAsync($$"""{"serial":{{i}}}""", id: null)));
 
@@ -97,7 +97,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_write_without_locks_that_was_done_before_or_is_refused_leaves_no_lock()
+    public async Task Replayed_or_rejected_write_without_locking_leaves_no_lock()
     {
         (string, string) key = ("Idempotency-Key", "k");
         (await fixture.Caller.PostAsync(Path, "1", key)).Expect(200);
@@ -110,9 +110,9 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
         (await LockAsync("b")).Expect(200);
     }
 
-    /// <summary>Such a lock is left when the answer of ZooKeeper to a large write is lost, and Terraform repeats its request.</summary>
+    /// <summary>Such a lock remains if ZooKeeper's response to a large write is lost, and Terraform then retries the write.</summary>
     [Fact]
-    public async Task A_large_write_without_locks_waits_for_the_lock_of_one_that_has_failed()
+    public async Task Large_write_without_locking_waits_for_the_lock_of_a_failed_write()
     {
         (await fixture.Caller.PostAsync($"{Lock}/acquire", """{"ttlMs":5000}""")).Expect(200);
 
@@ -120,9 +120,9 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task An_unlock_ends_the_lock_that_is_there_though_an_earlier_one_had_the_same_ID()
+    public async Task Unlock_releases_the_current_lock_even_if_an_earlier_lock_had_the_same_ID()
     {
-        // Without a key of its own the second lock would be taken for a copy of the first one, for as long as that is remembered.
+        // Without its own idempotency key, the second lock request would be treated as a retry of the first.
         foreach (string key in new[] { "first", "second" })
         {
             (await fixture.Caller.SendAsync(s_lock, Path, StateLocks.Describe("a"), ("Idempotency-Key", key))).Expect(200);
@@ -132,7 +132,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_copy_of_a_write_that_comes_late_does_not_replace_what_was_written_since()
+    public async Task Delayed_duplicate_write_does_not_overwrite_a_newer_state()
     {
         await LockAsync("a");
         await WriteAsync("""{"serial":1}""", "a");
@@ -145,7 +145,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_forced_unlock_needs_nothing_but_the_ID()
+    public async Task Force_unlock_needs_only_the_ID()
     {
         await LockAsync("a");
         (await fixture.Caller.SendAsync(s_unlock, Path, """{"ID":"other","Who":""}""")).ExpectProblem(423, "state-locked");
@@ -156,7 +156,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_forced_unlock_which_names_no_lock_ends_whatever_there_is()
+    public async Task Force_unlock_without_an_ID_releases_any_lock()
     {
         (await fixture.Caller.PostAsync($"{Lock}/acquire", """{"owner":"maintenance"}""")).Expect(200);
         Assert.Equal("maintenance", (await LockAsync("a")).ExpectProblem(423, "state-locked").Text("ID"));
@@ -167,7 +167,7 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task What_is_not_of_Terraform_is_refused()
+    public async Task Request_that_Terraform_would_not_send_is_rejected()
     {
         foreach (string body in new[] { "", "[1]", "null", "{", """{"ID":1}""" })
         {
@@ -202,8 +202,11 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
         Assert.Equal(2, (await WriteAsync(second, "a")).Expect(200).Number("version"));
         (await WriteAsync(first, "b")).ExpectProblem(410, "lease-lost");
 
-        Assert.True(second == (await fixture.Caller.GetAsync(Path)).Expect(200).Body, "it comes back as it was written");
-        Assert.True(first == (await fixture.Caller.GetAsync($"{Config}?version=1")).Expect(200).Body, "so does the earlier one");
+        Assert.True(second == (await fixture.Caller.GetAsync(Path)).Expect(200).Body, "the state differs from what was written");
+        Assert.True(
+            first == (await fixture.Caller.GetAsync($"{Config}?version=1")).Expect(200).Body,
+            "the earlier version differs from what was written"
+        );
     }
 
     private Task<Answer> LockAsync(string id) => fixture.Caller.SendAsync(s_lock, Path, StateLocks.Describe(id));
@@ -213,16 +216,16 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
     private Task<Answer> WriteAsync(string state, string? id) => fixture.Caller.PostAsync(id is null ? Path : $"{Path}?ID={id}", state);
 }
 
-/// <summary>While ZooKeeper is away, Terraform repeats its requests.</summary>
-public sealed class TerraformOutageTests() : ClusterTests(1)
+/// <summary>Terraform retries its requests during a ZooKeeper outage.</summary>
+public sealed class TerraformOutageTests() : InProcessClusterTests(1)
 {
     [Fact]
-    public async Task A_copy_of_a_request_that_is_still_served_is_to_be_repeated_too()
+    public async Task Duplicate_of_an_in_flight_request_gets_a_retryable_status()
     {
         await Cluster.ZooKeeper.StopAsync();
-        await Eventually.TrueAsync("it is not ready", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
+        await Eventually.TrueAsync("the readiness probe fails", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
 
-        await Eventually.TrueAsync("a copy meets the first request", async () =>
+        await Eventually.TrueAsync("a duplicate overlaps with the first request", async () =>
         {
             Answer[] answers = await Task.WhenAll(LockAsync(), LockAsync());
             return answers.Select(answer => answer.Expect(503).Text("code")).Contains("idempotency-in-progress");
@@ -235,7 +238,7 @@ public sealed class TerraformOutageTests() : ClusterTests(1)
     private Task<Answer> LockAsync() => Caller.SendAsync(new HttpMethod("LOCK"), "/terraform/shop", StateLocks.Describe("a"));
 }
 
-/// <summary>What Terraform 1.11 says of a lock.</summary>
+/// <summary>The lock info that Terraform 1.11 sends.</summary>
 internal static class StateLocks
 {
     internal static string Describe(string id) =>

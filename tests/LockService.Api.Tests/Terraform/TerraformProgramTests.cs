@@ -7,11 +7,12 @@ using Xunit;
 
 namespace LockService.Api.Tests.Terraform;
 
-/// <summary>Terraform itself, and OpenTofu, with a service that needs a key. They are there only if the machine has them.</summary>
+/// <summary>Runs Terraform and OpenTofu, if they are installed, against a service with authentication.</summary>
 [Collection(SharedKeyedService.Name)]
+[Trait("Category", "Integration")]
 public sealed class TerraformProgramTests(KeyedService service) : IDisposable
 {
-    /// <summary>Its resource needs no provider that would have to be fetched.</summary>
+    /// <summary>The resource needs no provider download.</summary>
     private const string Configuration = """
         terraform {
           backend "http" {}
@@ -37,10 +38,10 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task A_password_is_a_key_and_counts_for_the_states_that_it_may_use()
+    public async Task Basic_auth_password_is_an_API_key_with_state_permissions()
     {
         TestKey key = (await service.AddAsync(("ci", ["use locks/terraform:ci.*", "use config/terraform:ci.*"])))[0];
-        var caller = new Caller(service.Process.Http, PasswordHeader(key.Text));
+        var caller = new Caller(service.Instance.Http, PasswordHeader(key.Text));
         (string, string) token = PasswordHeader(
             service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "read:config/terraform:*").Value.Split(' ')[1]
         );
@@ -69,7 +70,7 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
     }
 
     [Fact]
-    public async Task Who_may_not_lock_a_state_cannot_write_it_here_and_is_not_told_who_has_the_lock()
+    public async Task Client_without_the_lock_permission_cannot_write_or_see_the_holder()
     {
         string state = $"{Guid.NewGuid():n}";
         Caller owner = await service.AddAsync("owner-of-states", "use */terraform:*");
@@ -84,7 +85,7 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
     }
 
     [Fact]
-    public async Task States_are_kept_locked_and_rolled_back()
+    public async Task States_are_stored_locked_and_rolled_back()
     {
         TestKey key = (await service.AddAsync(("terraform", ["admin */terraform:*"])))[0];
         Caller caller = key.CallerOf(service);
@@ -103,8 +104,8 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
             Succeeds(await RunAsync("force-unlock", "-force", "of-ann"));
             Succeeds(await RunAsync("apply", "-auto-approve", "-var=value=second"));
 
-            // Whoever loses the lock while he works cannot write. Terraform keeps the state in a file.
-            string steal = $"curl -sf -X DELETE -H 'Authorization: Bearer {key.Text}' {service.Process.Address}v1/locks/terraform:{state}";
+            // A run that loses its lock cannot write the state, and Terraform saves it to a local file instead.
+            string steal = $"curl -sf -X DELETE -H 'Authorization: Bearer {key.Text}' {service.Instance.Address}v1/locks/terraform:{state}";
             Fails(await RunAsync("apply", "-auto-approve", "-var=value=third", $"-var=job={steal}"), "HTTP error: 410");
             Assert.Equal("second", await ValueAsync(caller, config));
             Succeeds(await RunAsync("state", "push", "errored.tfstate"));
@@ -146,7 +147,7 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
         };
         foreach (string variable in new[] { "TF_HTTP_ADDRESS", "TF_HTTP_LOCK_ADDRESS", "TF_HTTP_UNLOCK_ADDRESS" })
         {
-            start.Environment[variable] = $"{service.Process.Address}terraform/{state}";
+            start.Environment[variable] = $"{service.Instance.Address}terraform/{state}";
         }
 
         start.Environment["TF_HTTP_USERNAME"] = "ci";

@@ -2,14 +2,14 @@ using Xunit;
 
 namespace LockService.Api.Tests.Transactions;
 
-/// <summary>Transactions as the contract shows them; how they work is tested with the recipe.</summary>
+/// <summary>The HTTP contract of transactions. The recipe tests cover their behavior.</summary>
 [Collection(SharedService.Name)]
 public sealed class TransactionEndpointTests(ServiceFixture fixture)
 {
     private readonly string _name = $"transaction-{Guid.NewGuid():n}";
 
     [Fact]
-    public async Task Each_operation_answers_what_its_own_endpoint_does()
+    public async Task Each_result_has_the_format_of_the_corresponding_endpoint()
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":60000}""")).Expect(200).Text("leaseId");
 
@@ -45,7 +45,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [InlineData("""{ "release": { "leaseId": "none" } }""", 410, "lease-lost")]
     [InlineData("""{ "ack": { "queue": "NAME", "leaseIds": ["none"] } }""", 410, "lease-lost")]
     [InlineData("""{ "deleteConfig": { "key": "NAME" } }""", 404, "not-found")]
-    public async Task A_refusal_has_its_own_code_and_an_index_and_undoes_all(string refused, int status, string code)
+    public async Task Failed_operation_returns_its_error_and_index_and_nothing_is_applied(string refused, int status, string code)
     {
         Answer answer = await RunAsync(
             $$"""{ "then": [{ "increment": { "counter": "{{_name}}.first" } }, {{refused.Replace("NAME", _name, StringComparison.Ordinal)}}] }"""
@@ -57,7 +57,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_repetition_under_a_key_is_answered_again()
+    public async Task Retry_with_the_same_key_replays_the_response()
     {
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", "\"as it was\"")).Expect(201);
         string body = $$"""
@@ -78,7 +78,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Locks_are_read_with_other_states_of_the_same_moment()
+    public async Task Locks_and_other_resources_are_read_in_one_snapshot()
     {
         (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"owner":"me"}""")).Expect(200);
 
@@ -101,7 +101,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [InlineData("""{ "if": [{ "counter": "a" }], "then": [{ "read": { "counter": "a" } }] }""", "if[0]")]
     [InlineData("""{ "if": [{ "config": "a" }], "then": [{ "read": { "counter": "a" } }] }""", "if[0].etag")]
     [InlineData("""{ "if": [{ "config": "a", "etag": 7 }], "then": [{ "read": { "counter": "a" } }] }""", "if[0].etag")]
-    public async Task Bad_input_says_which_operation_is_wrong(string body, string member)
+    public async Task Invalid_request_names_the_operation(string body, string member)
     {
         Answer refused = await RunAsync(body);
 
@@ -112,7 +112,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [Theory]
     [InlineData("""{ "putConfig": { "key": "a", "value": "LARGE" } }""")]
     [InlineData("""{ "enqueue": { "queue": "a", "body": "LARGE" } }""")]
-    public async Task An_operation_that_is_too_large_is_refused_like_its_own_request(string operation)
+    public async Task Oversized_operation_is_rejected_as_on_its_own_endpoint(string operation)
     {
         string large = operation.Replace("LARGE", new string('x', 600_000), StringComparison.Ordinal);
 
@@ -123,7 +123,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task What_is_read_under_a_key_leaves_less_room_for_what_is_written_after_it()
+    public async Task With_an_idempotency_key_reads_count_against_the_size_limit_of_later_writes()
     {
         string large = $"\"{new string('x', 400_000)}\"";
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", large)).Expect(201);
@@ -139,7 +139,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task What_is_too_large_to_be_answered_again_is_not_read_under_a_key()
+    public async Task Read_too_large_to_replay_is_rejected_with_an_idempotency_key()
     {
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", $"\"{new string('x', 400_000)}\"")).Expect(201);
         string body =
@@ -153,7 +153,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_transaction_of_101_operations_is_refused()
+    public async Task Transaction_of_101_operations_is_rejected()
     {
         string operation = $$"""{ "increment": { "counter": "{{_name}}" } }""";
 
@@ -163,6 +163,17 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         );
         Answer full = (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 100))}}] }""")).Expect(200);
         Assert.Equal(100, (int)full.Json["results"]![99]!["value"]!);
+    }
+
+    [Fact]
+    public async Task Multilock_lease_can_be_released_in_both_branches()
+    {
+        Answer lease = await fixture.Caller.PostAsync("/v1/multilocks/acquire", $$"""{"locks":[{"name":"{{_name}}"}]}""");
+        string release = $$"""{ "release": { "leaseId": "{{lease.Expect(200).Text("leaseId")}}" } }""";
+
+        (await RunAsync($$"""{ "then": [{{release}}], "else": [{{release}}] }""")).Expect(200);
+
+        Assert.False((bool)(await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Expect(200).Json["held"]!);
     }
 
     private Task<Answer> RunAsync(string body) => fixture.Caller.PostAsync("/v1/transactions", body);

@@ -13,8 +13,8 @@ import org.apache.curator.framework.recipes.locks.InterProcessReadWriteLock;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
 /**
- * Curator's locks on one session. Reads lines "contender read|write|mutex path seconds" and "contender release", and answers each with a line
- * "contender result". What one contender does happens on a thread of its own, since Curator's locks belong to threads.
+ * Curator's locks on one session. Reads lines "contender read|write|mutex path seconds" and "contender release", and responds to each with a line
+ * "contender result". Each contender runs on its own thread, because Curator's locks are owned by threads.
  */
 public final class CuratorLocks {
     private static final Map<String, InterProcessMutex> HELD = new ConcurrentHashMap<>();

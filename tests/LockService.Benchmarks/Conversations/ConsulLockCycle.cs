@@ -2,7 +2,7 @@ using LockService.Benchmarks.Load;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Acquires a key of Consul and releases it, in a session that the connection has anyhow.</summary>
+/// <summary>Acquires and releases a Consul key. The session is created beforehand and is not measured.</summary>
 internal sealed class ConsulLockCycle(string name, string session) : Conversation
 {
     private readonly ReadOnlyMemory<byte>[] _requests =
@@ -15,5 +15,5 @@ internal sealed class ConsulLockCycle(string name, string session) : Conversatio
 
     protected override ReadOnlyMemory<byte> Request(int step) => _requests[step];
 
-    protected override bool IsExpected(int step, HttpAnswer answer) => answer.Status == 200 && answer.Body.StartsWith("true"u8);
+    protected override bool IsExpected(int step, HttpResponse response) => response.Status == 200 && response.Body.StartsWith("true"u8);
 }

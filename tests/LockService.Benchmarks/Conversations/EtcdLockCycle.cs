@@ -1,14 +1,14 @@
-using LockService.Benchmarks.Contenders;
 using LockService.Benchmarks.Load;
+using LockService.Benchmarks.Servers;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Takes and returns a lock by etcd's lock service, under a lease that the connection has anyhow.</summary>
+/// <summary>Locks and unlocks with etcd's lock service. The lease is granted beforehand and is not measured.</summary>
 internal sealed class EtcdLockCycle(string name, string lease) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _lock = HttpRequest.Fixed(
         "/v3/lock/lock",
-        $$"""{"name":"{{EtcdServer.Base64(name)}}","lease":"{{lease}}"}"""
+        $$"""{"name":"{{EtcdCluster.Base64(name)}}","lease":"{{lease}}"}"""
     );
     private readonly HttpRequest _unlock = new("/v3/lock/unlock", "{\"key\":\"", "\"}");
     private ReadOnlyMemory<byte> _unlockThis;
@@ -17,35 +17,15 @@ internal sealed class EtcdLockCycle(string name, string lease) : Conversation
 
     protected override ReadOnlyMemory<byte> Request(int step) => step == 0 ? _lock : _unlockThis;
 
-    protected override bool IsExpected(int step, HttpAnswer answer)
+    protected override bool IsExpected(int step, HttpResponse response)
     {
         if (step == 1)
         {
-            return answer.Status == 200;
+            return response.Status == 200;
         }
 
-        ReadOnlySpan<byte> key = Text(answer.Body, "\"key\":\""u8);
+        ReadOnlySpan<byte> key = Text(response.Body, "\"key\":\""u8);
         _unlockThis = _unlock.With(key);
-        return answer.Status == 200 && key.Length > 0;
+        return response.Status == 200 && key.Length > 0;
     }
-}
-
-/// <summary>
-/// The least that takes a free lock from etcd: a key put under a lease if it is not there, and deleted. No waiting line, which is what
-/// etcd's lock service is for; the key's revision would do as a fencing token.
-/// </summary>
-internal sealed class EtcdKeyCycle(string name, string lease) : Conversation
-{
-    private readonly ReadOnlyMemory<byte> _put = HttpRequest.Fixed("/v3/kv/txn", Put(EtcdServer.Base64(name), lease));
-    private readonly ReadOnlyMemory<byte> _delete = HttpRequest.Fixed("/v3/kv/deleterange", $$"""{"key":"{{EtcdServer.Base64(name)}}"}""");
-
-    protected override int Steps => 2;
-
-    protected override ReadOnlyMemory<byte> Request(int step) => step == 0 ? _put : _delete;
-
-    protected override bool IsExpected(int step, HttpAnswer answer) =>
-        answer.Status == 200 && (step == 1 || answer.Body.IndexOf("\"succeeded\":true"u8) >= 0);
-
-    private static string Put(string key, string lease) =>
-        $$$"""{"compare":[{"key":"{{{key}}}","target":"CREATE","create_revision":"0"}],"success":[{"request_put":{"key":"{{{key}}}","lease":"{{{lease}}}"}}]}""";
 }

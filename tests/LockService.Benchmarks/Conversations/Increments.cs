@@ -2,21 +2,15 @@ using LockService.Benchmarks.Load;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Increments counters of the service, one after the other.</summary>
-/// <param name="names">The counters.</param>
-/// <param name="first">The index of the first one, so that connections do not walk in step.</param>
-internal sealed class Increments(IReadOnlyList<string> names, int first = 0) : Conversation
+/// <summary>Increments one of the service's counters.</summary>
+internal sealed class Increments(string name) : Conversation
 {
-    private readonly ReadOnlyMemory<byte>[] _requests = [.. names.Select(name => HttpRequest.Fixed($"/v1/counters/{name}/increment", ""))];
-    private int _next = first;
+    private readonly ReadOnlyMemory<byte> _increment = HttpRequest.Fixed($"/v1/counters/{name}/increment", "");
 
     protected override int Steps => 1;
 
-    protected override ReadOnlyMemory<byte> Request(int step)
-    {
-        _next = (_next + 1) % _requests.Length;
-        return _requests[_next];
-    }
+    protected override ReadOnlyMemory<byte> Request(int step) => _increment;
 
-    protected override bool IsExpected(int step, HttpAnswer answer) => answer.Status == 200 && answer.Body.IndexOf("\"value\":"u8) >= 0;
+    protected override bool IsExpected(int step, HttpResponse response) =>
+        response.Status == 200 && response.Body.IndexOf("\"value\":"u8) >= 0;
 }

@@ -3,9 +3,9 @@ using LockService.Benchmarks.Load;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Acquires a lock of the service and releases it.</summary>
-/// <param name="name">The lock.</param>
-/// <param name="waitMs">How long to wait for it.</param>
+/// <summary>Acquires and releases one of the service's locks.</summary>
+/// <param name="name">The lock name.</param>
+/// <param name="waitMs">How long the acquire may wait, in milliseconds.</param>
 internal sealed class LockCycle(string name, int waitMs) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _acquire = HttpRequest.Fixed(
@@ -20,15 +20,15 @@ internal sealed class LockCycle(string name, int waitMs) : Conversation
 
     protected override ReadOnlyMemory<byte> Request(int step) => step == 0 ? _acquire : _releaseThis;
 
-    protected override bool IsExpected(int step, HttpAnswer answer)
+    protected override bool IsExpected(int step, HttpResponse response)
     {
         if (step == 1)
         {
-            return answer.Status == 204;
+            return response.Status == 204;
         }
 
-        ReadOnlySpan<byte> lease = Text(answer.Body, "\"leaseId\":\""u8);
+        ReadOnlySpan<byte> lease = Text(response.Body, "\"leaseId\":\""u8);
         _releaseThis = _release.With(lease);
-        return answer.Status == 200 && lease.Length > 0;
+        return response.Status == 200 && lease.Length > 0;
     }
 }

@@ -3,7 +3,7 @@ using LockService.Benchmarks.Load;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Takes and returns a lock as programs do it with Redis: no line, no fencing, no second copy.</summary>
+/// <summary>Locks and unlocks with the common Redis pattern, which has no wait queue, fencing token or replication.</summary>
 internal sealed class RedisLockCycle(string name) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _set = Encoding.ASCII.GetBytes($"SET {name} holder NX PX 60000\r\n");
@@ -13,10 +13,9 @@ internal sealed class RedisLockCycle(string name) : Conversation
 
     protected override ReadOnlyMemory<byte> Request(int step) => step == 0 ? _set : _delete;
 
-    protected override bool IsExpected(int step, HttpAnswer answer) => answer.Body.SequenceEqual(step == 0 ? "+OK"u8 : ":1"u8);
+    protected override bool IsExpected(int step, HttpResponse response) => response.Body.SequenceEqual(step == 0 ? "+OK"u8 : ":1"u8);
 }
 
-/// <summary>Increments a number in Redis.</summary>
 internal sealed class RedisIncrements(string name) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _increment = Encoding.ASCII.GetBytes($"INCR {name}\r\n");
@@ -25,5 +24,5 @@ internal sealed class RedisIncrements(string name) : Conversation
 
     protected override ReadOnlyMemory<byte> Request(int step) => _increment;
 
-    protected override bool IsExpected(int step, HttpAnswer answer) => answer.Body is [(byte)':', ..];
+    protected override bool IsExpected(int step, HttpResponse response) => response.Body is [(byte)':', ..];
 }

@@ -2,9 +2,9 @@ using LockService.Benchmarks.Load;
 
 namespace LockService.Benchmarks.Conversations;
 
-/// <summary>Acquires a permit and gives it back.</summary>
-/// <param name="name">The semaphore.</param>
-/// <param name="limit">How many permits it has.</param>
+/// <summary>Acquires and releases a semaphore permit.</summary>
+/// <param name="name">The semaphore name.</param>
+/// <param name="limit">The semaphore's total number of permits.</param>
 internal sealed class SemaphoreCycle(string name, int limit) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _acquire = HttpRequest.Fixed(
@@ -18,15 +18,15 @@ internal sealed class SemaphoreCycle(string name, int limit) : Conversation
 
     protected override ReadOnlyMemory<byte> Request(int step) => step == 0 ? _acquire : _releaseThis;
 
-    protected override bool IsExpected(int step, HttpAnswer answer)
+    protected override bool IsExpected(int step, HttpResponse response)
     {
         if (step == 1)
         {
-            return answer.Status == 204;
+            return response.Status == 204;
         }
 
-        ReadOnlySpan<byte> lease = Text(answer.Body, "\"leaseId\":\""u8);
+        ReadOnlySpan<byte> lease = Text(response.Body, "\"leaseId\":\""u8);
         _releaseThis = _release.With(lease);
-        return answer.Status == 200 && lease.Length > 0;
+        return response.Status == 200 && lease.Length > 0;
     }
 }

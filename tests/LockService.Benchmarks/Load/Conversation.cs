@@ -2,39 +2,49 @@ using System.Text;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>What one keep-alive connection says: cycles of the same steps, each with an answer that must be as expected.</summary>
+/// <summary>
+/// The workload of one keep-alive connection: a repeating cycle of requests, such as acquire and release. Every response is checked.
+/// </summary>
 internal abstract class Conversation
 {
     private int _step;
 
-    /// <summary>Cycles that went as expected from first to last step.</summary>
+    /// <summary>The number of cycles that completed without an unexpected response.</summary>
     internal long Cycles { get; private set; }
 
-    /// <summary>Requests that were answered.</summary>
+    /// <summary>The number of requests that have received a response.</summary>
     internal long Requests { get; private set; }
 
-    /// <summary>Answers that were not as expected.</summary>
+    /// <summary>The number of unexpected responses.</summary>
     internal long Errors { get; private set; }
 
-    /// <summary>The first of them.</summary>
+    /// <summary>The status and body of the first unexpected response.</summary>
     internal string? FirstError { get; private set; }
 
-    /// <summary>Whether a cycle is over, so that nothing is left behind if no other begins.</summary>
-    internal bool IsAtRest => _step == 0;
+    /// <summary>Whether the conversation is between cycles, so that it can stop without leaving a lock held.</summary>
+    internal bool IsBetweenCycles => _step == 0;
 
-    /// <summary>How many requests make a cycle.</summary>
+    /// <summary>Whether the conversation has no work left. Only a conversation that fills a store ever finishes.</summary>
+    internal virtual bool IsFinished => false;
+
+    /// <summary>The number of requests in a cycle.</summary>
     protected abstract int Steps { get; }
 
     internal ReadOnlyMemory<byte> NextRequest() => Request(_step);
 
-    /// <summary>Takes the answer to the last request. After one that was not expected the cycle begins anew.</summary>
-    internal void Take(HttpAnswer answer)
+    /// <summary>Processes the response to the last request. An unexpected response restarts the cycle.</summary>
+    internal void Take(HttpResponse response)
     {
         Requests++;
-        if (!IsExpected(_step, answer))
+        if (MustRetry(response))
+        {
+            return;
+        }
+
+        if (!IsExpected(_step, response))
         {
             Errors++;
-            FirstError ??= $"{answer.Status} {Encoding.UTF8.GetString(answer.Body)}";
+            FirstError ??= $"{response.Status} {Encoding.UTF8.GetString(response.Body)}";
             _step = 0;
         }
         else if (++_step == Steps)
@@ -44,15 +54,18 @@ internal abstract class Conversation
         }
     }
 
-    /// <summary>The bytes of a step's request.</summary>
+    /// <summary>Returns the bytes of a step's request.</summary>
     protected abstract ReadOnlyMemory<byte> Request(int step);
 
-    /// <summary>Whether this is what the step should be answered; remembers what later steps need.</summary>
-    protected abstract bool IsExpected(int step, HttpAnswer answer);
+    /// <summary>Whether the response reports a failed compare-and-swap, which repeats the step and is not an error.</summary>
+    protected virtual bool MustRetry(HttpResponse response) => false;
 
-    /// <summary>The text of a JSON member that has no escapes; empty if there is none.</summary>
-    /// <param name="body">The JSON.</param>
-    /// <param name="start">The member's name with all up to the text, such as <c>"id":"</c>.</param>
+    /// <summary>Checks a step's response, and saves the values that later steps need, such as a lease id.</summary>
+    protected abstract bool IsExpected(int step, HttpResponse response);
+
+    /// <summary>Extracts a JSON string value that contains no escapes. Returns an empty span if the field is missing.</summary>
+    /// <param name="body">The JSON document.</param>
+    /// <param name="start">The bytes that precede the value, such as <c>"id":"</c>.</param>
     protected static ReadOnlySpan<byte> Text(ReadOnlySpan<byte> body, ReadOnlySpan<byte> start)
     {
         int at = body.IndexOf(start);

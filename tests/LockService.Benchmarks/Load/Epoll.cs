@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace LockService.Benchmarks.Load;
 
 /// <summary>
-/// Linux' epoll, called directly: one thread serves all connections without a task or a continuation per answer, so that the load leaves
-/// the machine to those whom it measures.
+/// Calls Linux epoll directly. One thread serves all connections without a task or continuation per response, so the load generator takes
+/// as little CPU time as possible from the servers under test.
 /// </summary>
 internal sealed partial class Epoll : IDisposable
 {
@@ -14,7 +14,7 @@ internal sealed partial class Epoll : IDisposable
     private const int MaxEvents = 256;
     private const int Interrupted = 4;
 
-    /// <summary>The kernel's struct is packed on x64 only: 4 bytes of events, then 8 of data.</summary>
+    /// <summary><c>struct epoll_event</c> has 4 bytes of flags, then 8 bytes of data. It is packed on x64 and padded elsewhere.</summary>
     private static readonly int s_dataOffset = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
 
     private static readonly int s_eventSize = s_dataOffset + 8;
@@ -22,7 +22,7 @@ internal sealed partial class Epoll : IDisposable
     private readonly int _handle = Check(Create(0));
     private readonly byte[] _events = new byte[MaxEvents * s_eventSize];
 
-    /// <summary>Reports the socket by this number whenever it can be read.</summary>
+    /// <summary>Registers a socket. When it is readable, <see cref="Number"/> identifies it by <paramref name="number"/>.</summary>
     internal void Watch(Socket socket, int number)
     {
         byte[] item = new byte[s_eventSize];
@@ -31,11 +31,13 @@ internal sealed partial class Epoll : IDisposable
         _ = Check(Control(_handle, Add, (int)socket.Handle, item));
     }
 
-    /// <summary>Waits until something can be read, or for the time.</summary>
-    /// <returns>How many sockets; <see cref="Number"/> tells which.</returns>
-    internal int Wait(int milliseconds)
+    /// <summary>Waits until a socket is readable or the timeout elapses.</summary>
+    /// <returns>The number of readable sockets. Use <see cref="Number"/> to identify each one.</returns>
+    internal int Wait(TimeSpan timeout)
     {
-        int count = Wait(_handle, _events, MaxEvents, milliseconds);
+        // epoll_pwait2 (Linux 5.11) takes a timespec. The milliseconds of epoll_wait are too coarse for a fixed arrival rate.
+        (long seconds, long ticks) = Math.DivRem(Math.Max(0, timeout.Ticks), TimeSpan.TicksPerSecond);
+        int count = Wait(_handle, _events, MaxEvents, [seconds, ticks * TimeSpan.NanosecondsPerTick], signalMask: 0);
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Check(count);
     }
 
@@ -52,8 +54,8 @@ internal sealed partial class Epoll : IDisposable
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
     private static partial int Control(int handle, int operation, int socket, byte[] item);
 
-    [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
-    private static partial int Wait(int handle, byte[] events, int maxEvents, int milliseconds);
+    [LibraryImport("libc", EntryPoint = "epoll_pwait2", SetLastError = true)]
+    private static partial int Wait(int handle, byte[] events, int maxEvents, ReadOnlySpan<long> timeout, nint signalMask);
 
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int handle);

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>A keep-alive connection with one request under way at most; never blocks once it is connected.</summary>
+/// <summary>A non-blocking keep-alive connection with at most one request in flight.</summary>
 internal sealed class HttpConnection : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -18,18 +18,18 @@ internal sealed class HttpConnection : IDisposable
 
     internal void WatchWith(Epoll epoll, int number) => epoll.Watch(_socket, number);
 
-    /// <summary>Sends a request; it is small, so that it always fits into the empty buffer of the socket.</summary>
+    /// <summary>Sends a request, which must be small enough to fit in the socket's send buffer.</summary>
     internal void Send(ReadOnlyMemory<byte> request)
     {
         if (_socket.Send(request.Span, SocketFlags.None, out SocketError error) != request.Length)
         {
-            throw new InvalidOperationException($"A request could not be sent: {error}.");
+            throw new InvalidOperationException($"Could not send the request: {error}.");
         }
     }
 
-    /// <summary>Reads what is there.</summary>
-    /// <returns>False if the answer is not complete yet. The answer is valid until the next call.</returns>
-    internal bool TryReceive(out HttpAnswer answer)
+    /// <summary>Reads the available bytes. The parsed response is valid until the next call.</summary>
+    /// <returns>False if the response is still incomplete.</returns>
+    internal bool TryReceive(out HttpResponse response)
     {
         if (_received == _buffer.Length)
         {
@@ -39,7 +39,7 @@ internal sealed class HttpConnection : IDisposable
         int count = _socket.Receive(_buffer.AsSpan(_received), SocketFlags.None, out SocketError error);
         if (error == SocketError.WouldBlock)
         {
-            answer = default;
+            response = default;
             return false;
         }
 
@@ -49,14 +49,14 @@ internal sealed class HttpConnection : IDisposable
         }
 
         _received += count;
-        if (!HttpAnswer.TryRead(_buffer.AsSpan(0, _received), out answer))
+        if (!HttpResponse.TryRead(_buffer.AsSpan(0, _received), out response))
         {
             return false;
         }
 
-        if (answer.Length != _received)
+        if (response.Length != _received)
         {
-            throw new InvalidDataException("An answer is followed by something that nobody asked for.");
+            throw new InvalidDataException("The server sent unexpected bytes after the response.");
         }
 
         _received = 0;

@@ -3,22 +3,22 @@ using System.Net;
 namespace LockService.Benchmarks.Load;
 
 /// <summary>
-/// Many connections, each with a conversation, driven by one thread. Runs may follow each other on the same connections; each ends with
-/// all conversations at rest.
+/// An HTTP load generator that drives one conversation per connection from a single thread. Each run ends with all conversations between
+/// cycles, so the next run can reuse the connections.
 /// </summary>
-internal sealed class HttpLoad : IDisposable
+internal sealed class HttpLoad : ILoad
 {
-    /// <summary>How long after the end of a run the last conversation may take to come to rest.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    /// <summary>How long the conversations may take to finish their cycles after a run ends.</summary>
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Epoll _epoll = new();
     private readonly HttpConnection[] _connections;
     private readonly IReadOnlyList<Conversation> _conversations;
     private readonly LoadMeter _meter;
 
-    /// <param name="servers">Where the conversations are held, by turns.</param>
-    /// <param name="serverProcesses">Whose CPU time is measured.</param>
-    /// <param name="conversations">One for each connection.</param>
+    /// <param name="servers">The servers. Connections are assigned to them in round-robin order.</param>
+    /// <param name="serverProcesses">The ids of the processes whose CPU time is measured.</param>
+    /// <param name="conversations">One conversation per connection.</param>
     internal HttpLoad(IReadOnlyList<Uri> servers, IReadOnlyList<int> serverProcesses, IReadOnlyList<Conversation> conversations)
     {
         _meter = new LoadMeter(conversations, serverProcesses);
@@ -35,60 +35,112 @@ internal sealed class HttpLoad : IDisposable
         }
     }
 
-    /// <summary>Lets all conversations go on for the time, then for as long as it takes them to come to rest; only the first part counts.</summary>
-    internal Figure Run(TimeSpan duration)
+    public Figure Run(TimeSpan duration)
     {
         LoadMeter.Moment before = _meter.Now();
-        for (int i = 0; i < _connections.Length; i++)
+        int active = 0;
+        for (int i = 0; i < _connections.Length && !_conversations[i].IsFinished; i++)
         {
             _connections[i].Send(_conversations[i].NextRequest());
+            active++;
         }
 
         LoadMeter.Moment? after = null;
-        int talking = _connections.Length;
-        while (talking > 0)
+        while (active > 0)
         {
-            int ready = _epoll.Wait(milliseconds: 10);
+            int ready = _epoll.Wait(TimeSpan.FromMilliseconds(10));
             TimeSpan elapsed = TimeProvider.System.GetElapsedTime(before.Timestamp);
             after ??= elapsed >= duration ? _meter.Now() : null;
-            if (elapsed > duration + s_patience)
+            if (elapsed > duration + s_drainTimeout)
             {
                 throw new TimeoutException(
-                    $"{talking} conversations have not come to rest; the first error was {_meter.Between(before, _meter.Now()).FirstError ?? "none"}."
+                    $"{active} conversations did not finish their cycles. First error: {_meter.Between(before, _meter.Now()).FirstError ?? "none"}."
                 );
             }
 
             for (int i = 0; i < ready; i++)
             {
-                talking -= Continue(_epoll.Number(i), isOver: after is not null) ? 0 : 1;
+                active -= Continue(_epoll.Number(i), isOver: after is not null) ? 0 : 1;
             }
         }
 
         return _meter.Between(before, after ?? _meter.Now());
     }
 
-    /// <summary>Lets each conversation go through one cycle, which is not measured.</summary>
-    /// <exception cref="InvalidOperationException">An answer was not as expected.</exception>
-    internal void RunOnce()
+    /// <summary>
+    /// Starts cycles at a fixed rate, however slowly the server responds (an open loop), and measures the first request of each cycle.
+    /// </summary>
+    /// <remarks>
+    /// A latency counts from the intended start of the cycle, so it includes the wait for a free connection. Counting from the actual send
+    /// would hide most of a server stall, because no requests are sent during it (coordinated omission).
+    /// </remarks>
+    /// <returns>The latencies in milliseconds in ascending order, including those of failed requests, and the number of errors.</returns>
+    internal (double[] Milliseconds, long Errors) RunAtRate(double perSecond, TimeSpan duration)
     {
-        _ = Run(TimeSpan.Zero);
-        if (_conversations.FirstOrDefault(conversation => conversation.Errors > 0) is { } failed)
+        double[] latencies = new double[Math.Max(1, (int)(perSecond * duration.TotalSeconds))];
+        var free = new Queue<int>(Enumerable.Range(0, _connections.Length));
+        int[] cycleOf = new int[_connections.Length];
+        int started = 0;
+        LoadMeter.Moment before = _meter.Now();
+        long start = TimeProvider.System.GetTimestamp();
+        TimeSpan Lateness(int cycle) => TimeProvider.System.GetElapsedTime(start) - TimeSpan.FromSeconds(cycle / perSecond);
+
+        while (started < latencies.Length || free.Count < _connections.Length)
         {
-            throw new InvalidOperationException($"What a row needs could not be made: {failed.FirstError}");
+            while (started < latencies.Length && Lateness(started) >= TimeSpan.Zero && free.TryDequeue(out int number))
+            {
+                cycleOf[number] = started++;
+                _connections[number].Send(_conversations[number].NextRequest());
+            }
+
+            if (Lateness(latencies.Length) > s_drainTimeout)
+            {
+                throw new TimeoutException($"The server did not keep up with {perSecond:F0} cycles per second.");
+            }
+
+            bool canStart = started < latencies.Length && free.Count > 0;
+            int ready = _epoll.Wait(canStart ? -Lateness(started) : TimeSpan.FromMilliseconds(10));
+            for (int i = 0; i < ready; i++)
+            {
+                int number = _epoll.Number(i);
+                if (!_connections[number].TryReceive(out HttpResponse response))
+                {
+                    continue;
+                }
+
+                Conversation conversation = _conversations[number];
+                if (conversation.IsBetweenCycles)
+                {
+                    latencies[cycleOf[number]] = Lateness(cycleOf[number]).TotalMilliseconds;
+                }
+
+                conversation.Take(response);
+                if (conversation.IsBetweenCycles)
+                {
+                    free.Enqueue(number);
+                }
+                else
+                {
+                    _connections[number].Send(conversation.NextRequest());
+                }
+            }
         }
+
+        Array.Sort(latencies);
+        return (latencies, _meter.Between(before, _meter.Now()).Errors);
     }
 
-    /// <returns>False if the conversation is over.</returns>
+    /// <returns>False if the conversation has finished.</returns>
     private bool Continue(int number, bool isOver)
     {
-        if (!_connections[number].TryReceive(out HttpAnswer answer))
+        if (!_connections[number].TryReceive(out HttpResponse response))
         {
             return true;
         }
 
         Conversation conversation = _conversations[number];
-        conversation.Take(answer);
-        if (isOver && conversation.IsAtRest)
+        conversation.Take(response);
+        if (conversation.IsBetweenCycles && (isOver || conversation.IsFinished))
         {
             return false;
         }

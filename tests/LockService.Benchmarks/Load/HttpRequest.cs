@@ -4,7 +4,7 @@ using System.Text;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>A POST whose bytes are made once, but for a part in the middle of the body that each answer before it decides.</summary>
+/// <summary>A pre-encoded POST request whose body has one variable part, such as the lease id from the previous response.</summary>
 internal sealed class HttpRequest
 {
     private readonly byte[] _head;
@@ -12,9 +12,9 @@ internal sealed class HttpRequest
     private readonly byte[] _after;
     private byte[] _buffer = new byte[1024];
 
-    /// <param name="path">The path.</param>
-    /// <param name="before">The body up to the variable part.</param>
-    /// <param name="after">The body from there on.</param>
+    /// <param name="path">The request path.</param>
+    /// <param name="before">The body before the variable part.</param>
+    /// <param name="after">The body after the variable part.</param>
     internal HttpRequest(string path, string before, string after)
     {
         _head = Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ");
@@ -22,13 +22,13 @@ internal sealed class HttpRequest
         _after = Encoding.UTF8.GetBytes(after);
     }
 
-    /// <summary>The bytes of a request that is always the same.</summary>
+    /// <summary>Encodes a POST request with a constant body.</summary>
     internal static ReadOnlyMemory<byte> Fixed(string path, string body) =>
         body.Length > 0
             ? new HttpRequest(path, body, "").With([])
             : Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
 
-    /// <summary>The bytes of a PUT of JSON that is always the same.</summary>
+    /// <summary>Encodes a PUT request with a constant JSON body.</summary>
     internal static ReadOnlyMemory<byte> Put(string path, string json) =>
         Encoding.UTF8.GetBytes(
             string.Create(
@@ -37,13 +37,13 @@ internal sealed class HttpRequest
             )
         );
 
-    /// <summary>The bytes of a GET.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="headers">More lines of the head, each with its end.</param>
+    /// <summary>Encodes a GET request.</summary>
+    /// <param name="path">The request path.</param>
+    /// <param name="headers">Additional header lines, each terminated by CRLF.</param>
     internal static ReadOnlyMemory<byte> Get(string path, string headers = "") =>
         Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n");
 
-    /// <summary>The bytes with this in the middle of the body; they change with the next call.</summary>
+    /// <summary>Encodes the request with the given variable part. The next call overwrites the returned memory.</summary>
     internal ReadOnlyMemory<byte> With(ReadOnlySpan<byte> middle)
     {
         int bodyLength = _before.Length + middle.Length + _after.Length;

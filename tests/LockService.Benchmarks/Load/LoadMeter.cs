@@ -1,8 +1,8 @@
 namespace LockService.Benchmarks.Load;
 
-/// <summary>What conversations have done between two moments, and what it cost.</summary>
-/// <param name="conversations">The conversations.</param>
-/// <param name="serverProcesses">Whose CPU time is measured.</param>
+/// <summary>Computes the throughput and CPU cost of a set of conversations between two snapshots.</summary>
+/// <param name="conversations">The conversations whose cycles are counted.</param>
+/// <param name="serverProcesses">The ids of the processes whose CPU time is measured.</param>
 internal sealed class LoadMeter(IReadOnlyList<Conversation> conversations, IReadOnlyList<int> serverProcesses)
 {
     internal Moment Now() =>
@@ -11,8 +11,7 @@ internal sealed class LoadMeter(IReadOnlyList<Conversation> conversations, IRead
             conversations.Sum(conversation => conversation.Cycles),
             conversations.Sum(conversation => conversation.Requests),
             conversations.Sum(conversation => conversation.Errors),
-            ProcessFigures.CpuTime(serverProcesses),
-            Environment.CpuUsage.TotalTime
+            ProcessFigures.CpuTime(serverProcesses)
         );
 
     internal Figure Between(Moment before, Moment after)
@@ -24,9 +23,8 @@ internal sealed class LoadMeter(IReadOnlyList<Conversation> conversations, IRead
             Errors = after.Errors - before.Errors,
             FirstError = conversations.FirstOrDefault(conversation => conversation.FirstError is not null)?.FirstError,
             ServerMicroseconds = (after.ServerCpu - before.ServerCpu).TotalMicroseconds / requests,
-            LoadMicroseconds = (after.LoadCpu - before.LoadCpu).TotalMicroseconds / requests,
         };
     }
 
-    internal sealed record Moment(long Timestamp, long Cycles, long Requests, long Errors, TimeSpan ServerCpu, TimeSpan LoadCpu);
+    internal sealed record Moment(long Timestamp, long Cycles, long Requests, long Errors, TimeSpan ServerCpu);
 }

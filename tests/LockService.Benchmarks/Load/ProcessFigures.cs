@@ -3,13 +3,13 @@ using System.Globalization;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>What the kernel knows of other processes.</summary>
+/// <summary>Reads the CPU time and memory usage of other processes.</summary>
 internal static class ProcessFigures
 {
-    /// <summary>The kernel reports times in hundredths of a second, whatever its own clock does.</summary>
+    /// <summary><c>/proc</c> reports CPU time in USER_HZ ticks, which are 10 ms regardless of the kernel's timer frequency.</summary>
     private const double TicksPerSecond = 100;
 
-    /// <summary>User and system time of the processes so far.</summary>
+    /// <summary>The total CPU time (user and system) of the processes so far.</summary>
     internal static TimeSpan CpuTime(IEnumerable<int> processes) => TimeSpan.FromSeconds(processes.Sum(CpuTicks) / TicksPerSecond);
 
     /// <summary>Resident memory in MiB.</summary>
@@ -19,7 +19,7 @@ internal static class ProcessFigures
         return double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) / 1024;
     }
 
-    /// <summary>What a Java process's heap holds in MiB, after a collection of everything that nobody needs.</summary>
+    /// <summary>The live heap of a Java process in MiB, after a full garbage collection.</summary>
     internal static double LiveJavaHeapMiB(int process)
     {
         var start = new ProcessStartInfo("jcmd", [process.ToString(CultureInfo.InvariantCulture), "GC.class_histogram"])
@@ -30,13 +30,13 @@ internal static class ProcessFigures
         string text = histogram.StandardOutput.ReadToEnd();
         histogram.WaitForExit();
         string total = text.Split('\n').FirstOrDefault(line => line.StartsWith("Total", StringComparison.Ordinal))
-            ?? throw new InvalidOperationException($"jcmd counted nothing: {text}");
+            ?? throw new InvalidOperationException($"jcmd printed no total: {text}");
         return double.Parse(total.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^1], CultureInfo.InvariantCulture) / (1024 * 1024);
     }
 
     private static long CpuTicks(int process)
     {
-        // Field 2, the name, is in parentheses and may contain blanks; utime and stime are fields 14 and 15.
+        // Field 2, the process name, is in parentheses and may contain spaces. Fields 14 and 15 are utime and stime.
         string stat = File.ReadAllText($"/proc/{process}/stat");
         string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         return long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);

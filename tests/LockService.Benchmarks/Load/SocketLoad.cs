@@ -8,31 +8,38 @@ using System.Text;
 
 namespace LockService.Benchmarks.Load;
 
-/// <summary>The same conversations through one WebSocket: those that are ready speak in one message. One thread drives them.</summary>
-internal sealed class SocketLoad
+/// <summary>
+/// A load generator that multiplexes conversations over one WebSocket from a single thread. All pending requests are batched into one
+/// message.
+/// </summary>
+internal sealed class SocketLoad : ILoad
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Uri _server;
     private readonly IReadOnlyList<Conversation> _conversations;
     private readonly LoadMeter _meter;
     private readonly ArrayBufferWriter<byte> _message = new(64 * 1024);
 
-    /// <summary>That of a text whose length has eight bytes, and whose mask is zero.</summary>
+    /// <summary>The header of a WebSocket text frame with a 64-bit payload length and an all-zero masking key.</summary>
     private readonly byte[] _head = [0x81, 0xff, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
     private byte[] _buffer = new byte[256 * 1024];
     private int _received;
-    private int _talking;
+    private int _active;
     private Socket _socket = null!;
 
     internal SocketLoad(Uri server, int serverProcess, IReadOnlyList<Conversation> conversations) =>
         (_server, _conversations, _meter) = (server, conversations, new LoadMeter(conversations, [serverProcess]));
 
-    /// <inheritdoc cref="HttpLoad.Run"/>
-    internal Figure Run(TimeSpan duration)
+    public void Dispose()
     {
-        // A new one each time: while others have their turn, nobody would answer the service's pings.
+        // Each run opens and closes its own connection.
+    }
+
+    public Figure Run(TimeSpan duration)
+    {
+        // Reconnect for each run. A connection left idle while other contenders run would not respond to the service's pings.
         using Socket socket = _socket = Connect();
         LoadMeter.Moment before = _meter.Now();
         for (int i = 0; i < _conversations.Count; i++)
@@ -40,16 +47,16 @@ internal sealed class SocketLoad
             Add(i, _conversations[i].NextRequest().Span);
         }
 
-        _talking = _conversations.Count;
+        _active = _conversations.Count;
         LoadMeter.Moment? after = null;
-        while (_talking > 0)
+        while (_active > 0)
         {
             Send();
             TimeSpan elapsed = TimeProvider.System.GetElapsedTime(before.Timestamp);
             after ??= elapsed >= duration ? _meter.Now() : null;
-            if (elapsed > duration + s_patience)
+            if (elapsed > duration + s_drainTimeout)
             {
-                throw new TimeoutException($"{_talking} conversations have not come to rest.");
+                throw new TimeoutException($"{_active} conversations did not finish their cycles.");
             }
 
             Receive(isOver: after is not null);
@@ -72,10 +79,10 @@ internal sealed class SocketLoad
         _received = 0;
         return _buffer.AsSpan(0, length).StartsWith("HTTP/1.1 101"u8)
             ? socket
-            : throw new InvalidOperationException($"No socket was opened: {Encoding.UTF8.GetString(_buffer, 0, length)}");
+            : throw new InvalidOperationException($"The WebSocket handshake failed: {Encoding.UTF8.GetString(_buffer, 0, length)}");
     }
 
-    /// <summary>Writes what a request of HTTP says as one of a socket.</summary>
+    /// <summary>Converts an HTTP request to the WebSocket request format and appends it to the pending message.</summary>
     private void Add(int number, ReadOnlySpan<byte> http)
     {
         ReadOnlySpan<byte> path = http["POST ".Length..http.IndexOf(" HTTP"u8)];
@@ -90,7 +97,7 @@ internal sealed class SocketLoad
         _message.Write("}"u8);
     }
 
-    /// <summary>Sends what has collected, as one frame whose mask is zero.</summary>
+    /// <summary>Sends the pending message as one frame. The masking key is zero, so the payload is sent unchanged.</summary>
     private void Send()
     {
         if (_message.WrittenCount == 0)
@@ -124,7 +131,7 @@ internal sealed class SocketLoad
         {
             if ((_buffer[taken] & 0x0f) == 1)
             {
-                TakeIn(_buffer.AsSpan(taken, length)[payload], isOver);
+                ProcessMessage(_buffer.AsSpan(taken, length)[payload], isOver);
             }
 
             taken += length;
@@ -168,8 +175,11 @@ internal sealed class SocketLoad
         return bytes.Length >= length;
     }
 
-    /// <summary>Answers begin with their id and status, and nothing in them looks like another one's beginning.</summary>
-    private void TakeIn(ReadOnlySpan<byte> message, bool isOver)
+    /// <summary>
+    /// Splits a message into responses without parsing the JSON. This relies on each response starting with its id and status, and on no
+    /// nested object starting with an <c>id</c> field.
+    /// </summary>
+    private void ProcessMessage(ReadOnlySpan<byte> message, bool isOver)
     {
         ReadOnlySpan<byte> start = "{\"id\":"u8;
         int at = message.IndexOf(start);
@@ -177,21 +187,21 @@ internal sealed class SocketLoad
         {
             ReadOnlySpan<byte> rest = message[(at + start.Length)..];
             int next = rest.IndexOf(start);
-            ReadOnlySpan<byte> answer = next < 0 ? rest : rest[..next];
-            _ = Utf8Parser.TryParse(answer, out int number, out int digits);
-            _ = Utf8Parser.TryParse(answer[(digits + ",\"status\":".Length)..], out int status, out _);
-            Continue(_conversations[number], number, new HttpAnswer(status, answer, answer.Length), isOver);
+            ReadOnlySpan<byte> response = next < 0 ? rest : rest[..next];
+            _ = Utf8Parser.TryParse(response, out int number, out int digits);
+            _ = Utf8Parser.TryParse(response[(digits + ",\"status\":".Length)..], out int status, out _);
+            Continue(_conversations[number], number, new HttpResponse(status, response, response.Length), isOver);
             message = rest;
             at = next;
         }
     }
 
-    private void Continue(Conversation conversation, int number, HttpAnswer answer, bool isOver)
+    private void Continue(Conversation conversation, int number, HttpResponse response, bool isOver)
     {
-        conversation.Take(answer);
-        if (isOver && conversation.IsAtRest)
+        conversation.Take(response);
+        if (isOver && conversation.IsBetweenCycles)
         {
-            _talking--;
+            _active--;
         }
         else
         {

@@ -10,13 +10,13 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 import org.apache.curator.retry.RetryNTimes;
 
-/** Curator's recipes at work: reads lines "operation threads seconds", does it, and answers each with a line "cycles seconds errors". */
+/** Runs Curator's recipes. For each input line "operation threads seconds", prints a line "cycles seconds errors". */
 public final class CuratorLoad {
-    /** Optimistic attempts of an increment before it counts as failed; with a pause, since 64 threads in a row spoil each other's. */
+    /** The retry policy of optimistic increments. Without a pause, 64 threads would keep causing version conflicts for each other. */
     private static final RetryNTimes ATTEMPTS = new RetryNTimes(100_000, Integer.getInteger("pause", 10));
 
     private interface Work {
-        /** Does one cycle; false if it failed. */
+        /** Runs one cycle. Returns false if it failed. */
         boolean cycle() throws Exception;
     }
 
@@ -46,7 +46,7 @@ public final class CuratorLoad {
             threads[i] = new Thread(() -> {
                 while (System.nanoTime() < end) {
                     boolean done = attempt(work);
-                    // What ends after the time is over does not count.
+                    // Do not count a cycle that finishes after the deadline.
                     if (System.nanoTime() < end) {
                         (done ? cycles : errors).increment();
                     }

@@ -5,14 +5,14 @@ using Xunit;
 
 namespace LockService.Client.Tests.Adapters;
 
-/// <summary>What the documentation of <c>DistributedLock</c> promises of every lock, asked of the service's.</summary>
+/// <summary>Checks the adapters against the behaviour that the DistributedLock library documents for every lock.</summary>
 [Collection(SharedService.Name)]
 public sealed class DistributedLockTests : IAsyncLifetime
 {
     private readonly ServiceProvider _services;
     private readonly IDistributedLockProvider _locks;
 
-    public DistributedLockTests(BrittleService service)
+    public DistributedLockTests(ServiceFixture service)
     {
         _services = new ServiceCollection().AddLockService(options => options.Url = service.Address).BuildServiceProvider();
         _locks = _services.GetRequiredService<IDistributedLockProvider>();
@@ -23,7 +23,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     public async Task DisposeAsync() => await _services.DisposeAsync();
 
     [Fact]
-    public async Task It_is_exclusive_and_not_reentrant_and_free_after_disposal()
+    public async Task Lock_is_exclusive_not_reentrant_and_free_after_disposal()
     {
         IDistributedLock one = _locks.CreateLock("medallion");
 
@@ -40,7 +40,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public void It_can_be_used_without_async()
+    public void Synchronous_methods_acquire_and_release()
     {
         IDistributedLock one = _locks.CreateLock("blocking");
 
@@ -68,7 +68,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     [Theory]
     [InlineData(-2)]
     [InlineData(int.MaxValue)]
-    public void A_wrong_timeout_is_refused_at_once(int seconds)
+    public void Invalid_timeout_throws_synchronously(int seconds)
     {
         IDistributedLock one = _locks.CreateLock("wrong");
 
@@ -99,7 +99,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handle_can_be_disposed_twice_and_then_tells_nothing_of_its_loss()
+    public async Task Second_disposal_is_harmless_and_HandleLostToken_then_throws()
     {
         IDistributedLock one = _locks.CreateLock("twice");
         IDistributedSynchronizationHandle held = await one.AcquireAsync();
@@ -115,7 +115,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lost_lock_is_told()
+    public async Task Force_release_cancels_HandleLostToken()
     {
         var locks = new DistributedLockProvider(_services.GetRequiredService<LockServiceClient>(), TimeSpan.FromSeconds(1));
         await using IDistributedSynchronizationHandle held = await locks.CreateLock("lost").AcquireAsync();
@@ -126,7 +126,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Many_tasks_hold_it_one_at_a_time()
+    public async Task Concurrent_tasks_hold_the_lock_one_at_a_time()
     {
         int inside = 0;
         int most = 0;
@@ -149,7 +149,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Any_name_will_do_and_different_names_are_different_locks()
+    public async Task Any_string_is_accepted_as_a_name_and_distinct_names_do_not_collide()
     {
         string[] names =
         [
@@ -175,7 +175,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_forgotten_handle_gives_the_lock_up_long_before_its_lease_ends()
+    public async Task Garbage_collected_handle_releases_its_lock()
     {
         var locks = new DistributedLockProvider(_services.GetRequiredService<LockServiceClient>(), TimeSpan.FromHours(1));
         CancellationToken lost = await ForgetAsync(locks.CreateLock("forgotten"));
@@ -212,7 +212,7 @@ public sealed class DistributedLockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_semaphore_has_as_many_holders_as_it_says()
+    public async Task Semaphore_admits_at_most_its_count()
     {
         IDistributedSemaphore one = _services.GetRequiredService<IDistributedSemaphoreProvider>().CreateSemaphore("seats", 2);
 

@@ -1,27 +1,32 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
+using LockService.Client.Calls;
 using LockService.Contracts;
+using LockService.Contracts.Elections;
+using LockService.Contracts.Leases;
+using LockService.Contracts.Locks;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
+using static LockService.Client.Tests.FakeService;
 
 namespace LockService.Client.Tests.Calls;
 
-/// <summary>How long calls are tried, and what is sent, with a service that answers as the test wants.</summary>
+/// <summary>Retries, deadlines and failover, against a fake service.</summary>
 public sealed class ServiceCallerTests : IDisposable
 {
-    private readonly Answers _answers = new();
+    private readonly FakeService _service = new();
 
-    public void Dispose() => _answers.Dispose();
+    public void Dispose() => _service.Dispose();
 
     [Fact]
-    public async Task A_call_ends_although_it_may_wait_longer_than_the_client_is_patient_and_the_service_is_silent()
+    public async Task Call_to_a_hung_service_fails_after_its_wait_and_retry_timeout()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 1);
-        _answers.Next = async (_, cancellation) =>
+        _service.Next = async (_, cancellationToken) =>
         {
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
             throw new InvalidOperationException();
         };
 
@@ -36,15 +41,15 @@ public sealed class ServiceCallerTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_call_comes_again_when_it_is_told_to(bool asDate)
+    public async Task Retry_waits_for_Retry_After(bool asDate)
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60);
         var times = new ConcurrentQueue<long>();
-        _answers.Next = (_, _) =>
+        _service.Next = (_, _) =>
         {
             times.Enqueue(TimeProvider.System.GetTimestamp());
             return Task.FromResult(
-                times.Count > 1 ? Ok(new LockReply("busy", Held: false, null, [], [], 0)) : Away(TimeSpan.FromSeconds(2), asDate)
+                times.Count > 1 ? Ok(new LockReply("busy", Held: false, null, [], [], 0)) : Unavailable(TimeSpan.FromSeconds(2), asDate)
             );
         };
 
@@ -54,57 +59,57 @@ public sealed class ServiceCallerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_call_ends_at_once_when_it_may_only_come_again_after_its_deadline()
+    public async Task Call_fails_immediately_if_Retry_After_is_past_its_deadline()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 3600);
-        _answers.Next = (_, _) => Task.FromResult(Away(TimeSpan.FromHours(2), asDate: false));
+        _service.Next = (_, _) => Task.FromResult(Unavailable(TimeSpan.FromHours(2), asDate: false));
 
         LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() =>
             Eventually.CompletesAsync("the call ends", client.Locks.GetAsync("busy"))
         );
 
         Assert.Equal((long)TimeSpan.FromHours(2).TotalMilliseconds, failure.Problem.RetryAfterMs!.Value);
-        Assert.Single(_answers.Addresses);
+        Assert.Single(_service.Addresses);
     }
 
     [Fact]
-    public async Task What_callers_choose_arrives_as_it_is_whatever_characters_it_has()
+    public async Task Query_values_with_special_characters_are_escaped()
     {
         const string odd = "a#b?c&d=e/../%2F ü+";
         await using LockServiceClient client = NewClient(retryTimeout: 1);
-        _answers.Next = (_, _) => Task.FromResult(Ok(new LockListReply([], _answers.Addresses.Count == 1 ? odd : null)));
+        _service.Next = (_, _) => Task.FromResult(Ok(new LockListReply([], _service.Addresses.Count == 1 ? odd : null)));
 
         Assert.Empty(await client.Locks.ListAsync(odd).ToListAsync());
 
         Assert.Equal(
             ["prefix,limit", "prefix,after,limit"],
-            _answers.Addresses.Select(one => string.Join(',', Query(one).Select(pair => pair.Name)))
+            _service.Addresses.Select(one => string.Join(',', Query(one).Select(pair => pair.Name)))
         );
-        Assert.All(_answers.Addresses.SelectMany(Query).Where(pair => pair.Name != "limit"), pair => Assert.Equal(odd, pair.Value));
+        Assert.All(_service.Addresses.SelectMany(Query).Where(pair => pair.Name != "limit"), pair => Assert.Equal(odd, pair.Value));
     }
 
     [Fact]
-    public async Task When_an_instance_goes_the_next_one_is_asked_at_once_and_from_then_on()
+    public async Task Client_fails_over_immediately_and_stays_on_the_next_instance()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60, "http://other");
-        _answers.Next = (request, _) =>
+        _service.Next = (request, _) =>
             Task.FromResult(
                 request.RequestUri!.Host == "service"
-                    ? Away(TimeSpan.FromHours(2), asDate: false)
+                    ? Unavailable(TimeSpan.FromHours(2), asDate: false)
                     : Ok(new LockReply("busy", Held: false, null, [], [], 0))
             );
 
         await client.Locks.GetAsync("busy");
         await client.Locks.GetAsync("busy");
 
-        Assert.Equal(["service", "other", "other"], _answers.Addresses.Select(one => one.Host));
+        Assert.Equal(["service", "other", "other"], _service.Addresses.Select(one => one.Host));
     }
 
     [Fact]
-    public async Task A_lease_is_renewed_at_another_instance_while_one_is_silent()
+    public async Task Renewal_fails_over_while_an_instance_hangs()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 1, "http://other");
-        _answers.Next = async (request, cancellation) =>
+        _service.Next = async (request, cancellationToken) =>
         {
             switch (request.RequestUri!.AbsolutePath)
             {
@@ -113,7 +118,7 @@ public sealed class ServiceCallerTests : IDisposable
                 case "/v1/leases/renew" when request.RequestUri.Host == "other":
                     return Ok(new RenewLeasesReply([new("id", 3_000, default)], []));
                 default:
-                    await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation);
+                    await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
                     throw new InvalidOperationException();
             }
         };
@@ -121,16 +126,16 @@ public sealed class ServiceCallerTests : IDisposable
         await using LockHandle held = await client.Locks.AcquireAsync("held", new LockOptions { Ttl = TimeSpan.FromSeconds(3) });
 
         await Eventually.TrueAsync("it is renewed there", () =>
-            _answers.Addresses.Any(one => one is { Host: "other", AbsolutePath: "/v1/leases/renew" })
+            _service.Addresses.Any(one => one is { Host: "other", AbsolutePath: "/v1/leases/renew" })
         );
         Assert.True(held.IsHeld);
     }
 
     [Fact]
-    public async Task A_lease_that_is_over_when_its_answer_comes_is_not_in_the_way_of_the_next_one()
+    public async Task Lease_that_is_expired_on_arrival_is_released_before_the_next_attempt()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60);
-        _answers.Next = (request, _) =>
+        _service.Next = (request, _) =>
             Task.FromResult(
                 request.RequestUri!.AbsolutePath == "/v1/leases/release"
                     ? Ok(new ReleaseLeasesReply(1, []))
@@ -141,7 +146,7 @@ public sealed class ServiceCallerTests : IDisposable
                             1,
                             LockMode.Exclusive,
                             "me",
-                            _answers.Addresses.Count == 1 ? 1 : 30_000,
+                            _service.Addresses.Count == 1 ? 1 : 30_000,
                             0,
                             default,
                             default
@@ -153,20 +158,20 @@ public sealed class ServiceCallerTests : IDisposable
 
         Assert.Equal(
             ["/v1/locks/slow/acquire", "/v1/leases/release", "/v1/locks/slow/acquire"],
-            _answers.Addresses.Select(one => one.AbsolutePath)
+            _service.Addresses.Select(one => one.AbsolutePath)
         );
     }
 
     [Theory]
     [InlineData(HttpRequestError.ConnectionError, "http-503")]
     [InlineData(HttpRequestError.ResponseEnded, ErrorCodes.OutcomeUnknown)]
-    public async Task A_change_may_have_been_made_if_a_request_was_sent_and_not_answered(HttpRequestError first, string code)
+    public async Task Outcome_is_unknown_only_if_an_attempt_was_sent_without_a_response(HttpRequestError first, string code)
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60);
-        _answers.Next = (_, _) =>
-            _answers.Addresses.Count == 1
+        _service.Next = (_, _) =>
+            _service.Addresses.Count == 1
                 ? throw new HttpRequestException(first)
-                : Task.FromResult(Away(TimeSpan.FromHours(2), asDate: false));
+                : Task.FromResult(Unavailable(TimeSpan.FromHours(2), asDate: false));
 
         LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.IncrementAsync("count"));
 
@@ -174,15 +179,33 @@ public sealed class ServiceCallerTests : IDisposable
     }
 
     [Fact]
-    public async Task One_level_is_asked_for_on_each_page()
+    public async Task Process_suspended_past_the_retention_reports_an_unknown_outcome_instead_of_retrying()
+    {
+        var options = new LockServiceOptions
+        {
+            Url = new Uri("http://service"),
+            Handler = _service,
+            SharesConnection = false,
+        };
+        using var caller = new ServiceCaller(options, new SuspendingClock(), NullLogger.Instance);
+        _service.Next = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
+
+        CallResult result = await caller.SendAsync(Call.Change(HttpMethod.Post, "/v1/counters/c/increment"), default);
+
+        Assert.Equal(ErrorCodes.OutcomeUnknown, result.Problem!.Code);
+        Assert.Single(_service.Addresses);
+    }
+
+    [Fact]
+    public async Task Delimiter_is_sent_with_every_page()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 1);
-        _answers.Next = (_, _) =>
-            Task.FromResult(Ok(new LockListReply([], _answers.Addresses.Count == 1 ? "1/" : null, [$"{_answers.Addresses.Count}/"])));
+        _service.Next = (_, _) =>
+            Task.FromResult(Ok(new LockListReply([], _service.Addresses.Count == 1 ? "1/" : null, [$"{_service.Addresses.Count}/"])));
 
         Assert.Equal(["1/", "2/"], await client.Locks.ListAsync().OneLevelAsync().Select(one => one.Prefix).ToListAsync());
 
-        Assert.All(_answers.Addresses, one => Assert.Contains(("delimiter", "/"), Query(one)));
+        Assert.All(_service.Addresses, one => Assert.Contains(("delimiter", "/"), Query(one)));
     }
 
     [Fact]
@@ -197,16 +220,14 @@ public sealed class ServiceCallerTests : IDisposable
     private static IEnumerable<(string Name, string Value)> Query(Uri address) =>
         address.Query[1..].Split('&').Select(pair => pair.Split('=')).Select(pair => (pair[0], Uri.UnescapeDataString(pair[1])));
 
-    private static HttpResponseMessage Ok<T>(T body) => new() { Content = JsonContent.Create(body, ContractJson.Of<T>()) };
-
-    private static HttpResponseMessage Away(TimeSpan retryAfter, bool asDate)
+    private static HttpResponseMessage Unavailable(TimeSpan retryAfter, bool asDate)
     {
-        // Whole seconds, as headers have them; the sender's clock is far from ours.
+        // The server's clock is decades away from the client's.
         DateTimeOffset now = DateTimeOffset.UnixEpoch.AddYears(70);
-        var answer = new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
-        answer.Headers.Date = now;
-        answer.Headers.RetryAfter = asDate ? new RetryConditionHeaderValue(now + retryAfter) : new RetryConditionHeaderValue(retryAfter);
-        return answer;
+        var result = new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
+        result.Headers.Date = now;
+        result.Headers.RetryAfter = asDate ? new RetryConditionHeaderValue(now + retryAfter) : new RetryConditionHeaderValue(retryAfter);
+        return result;
     }
 
     private LockServiceClient NewClient(int retryTimeout, params string[] others) =>
@@ -215,22 +236,23 @@ public sealed class ServiceCallerTests : IDisposable
             {
                 Url = new Uri("http://service"),
                 OtherUrls = [.. others.Select(one => new Uri(one))],
-                Handler = _answers,
+                Handler = _service,
                 RetryTimeout = TimeSpan.FromSeconds(retryTimeout),
                 SharesConnection = false,
             }
         );
 
-    private sealed class Answers : HttpMessageHandler
+    /// <summary>A clock on which every pause lasts a minute, as if the process were suspended during it.</summary>
+    private sealed class SuspendingClock : TimeProvider
     {
-        internal Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage>> Next { get; set; } = null!;
+        private long _now;
 
-        internal ConcurrentQueue<Uri> Addresses { get; } = new();
+        public override long GetTimestamp() => Interlocked.Read(ref _now);
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            Addresses.Enqueue(request.RequestUri!);
-            return Next(request, cancellationToken);
+            Interlocked.Add(ref _now, 60 * TimestampFrequency);
+            return base.CreateTimer(callback, state, dueTime, period);
         }
     }
 }

@@ -2,15 +2,16 @@ using System.Collections.Concurrent;
 using System.Net;
 using LockService.Client.Calls;
 using LockService.Contracts;
+using LockService.Contracts.Counters;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Client.Tests.Calls;
 
-/// <summary>A process that has much to say, on a network that fails.</summary>
+/// <summary>The WebSocket under a flood of increments, with a network that fails.</summary>
 [Collection(SharedService.Name)]
-public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifetime
+public sealed class SharedConnectionTests(ServiceFixture service) : IAsyncLifetime
 {
     private readonly string _name = $"shared-{Guid.NewGuid():n}";
     private readonly SeenRequests _seen = new();
@@ -43,76 +44,68 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task Many_requests_at_a_time_go_through_one_connection()
+    public async Task Concurrent_requests_share_one_WebSocket()
     {
         await SharedAsync(1);
 
-        await Eventually.TrueAsync("a thousand changes are made, and none on a connection of its own", async () =>
+        await Eventually.TrueAsync("a thousand increments go over the WebSocket", async () =>
         {
             int before = _seen.Count("/increment");
-            await GoesOnAsync(1_000);
+            await ProgressAsync(1_000);
             return _seen.Count("/increment") == before;
         });
         Assert.All(_seen.Credentials, one => Assert.Equal("Bearer secret", one));
     }
 
     [Fact]
-    public async Task Each_change_happens_once_although_the_connection_is_cut_again_and_again()
+    public async Task Increments_apply_exactly_once_across_connection_cuts()
     {
         for (int cuts = 1; cuts <= 2; cuts++)
         {
             await SharedAsync(cuts);
-            await GoesOnAsync(500);
+            await ProgressAsync(500);
             service.Link.Cut();
-            await GoesOnAsync(500);
+            await ProgressAsync(500);
         }
 
-        await EachHappenedOnceAsync();
+        await AssertExactlyOnceAsync();
     }
 
     [Theory]
+    [Trait("Category", "Integration")]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Each_change_happens_once_although_the_service_is_restarted(bool inOrder)
+    public async Task Increments_apply_exactly_once_across_a_restart(bool gracefully)
     {
         await SharedAsync(1);
-        await service.RestartAsync(inOrder);
+        await service.RestartAsync(gracefully);
         await SharedAsync(2);
-        await GoesOnAsync(500);
+        await ProgressAsync(500);
 
-        await EachHappenedOnceAsync();
+        await AssertExactlyOnceAsync();
     }
 
     [Fact]
-    public async Task Where_no_socket_can_be_opened_requests_go_on_and_attempts_are_rare()
+    [Trait("Category", "Integration")]
+    public async Task Rejected_WebSocket_falls_back_to_HTTP_and_backs_off()
     {
-        _seen.RefusesSockets = true;
+        _seen.RejectsSockets = true;
 
         await SharedAsync(2);
 
-        // The second attempt is made two seconds after the first one, by a timer that may be early by a tick.
+        // The second attempt follows after two seconds. A timer may fire a tick early.
         Assert.True(_seen.SocketTimes[1] - _seen.SocketTimes[0] > TimeSpan.FromSeconds(1.9));
-        await GoesOnAsync(500);
-        await EachHappenedOnceAsync();
+        await ProgressAsync(500);
+        await AssertExactlyOnceAsync();
     }
 
     [Fact]
-    public async Task What_a_busy_process_has_done_is_forgotten_a_thousand_at_a_time()
-    {
-        await SharedAsync(1);
-        await GoesOnAsync(3_000);
-
-        await Eventually.TrueAsync("the service is told twice", () => _seen.Count("/v1/idempotency/forget") >= 2);
-        await EachHappenedOnceAsync();
-    }
-
-    [Fact]
-    public async Task A_quick_caller_gets_a_socket_although_it_is_alone()
+    public async Task Single_fast_caller_opens_a_WebSocket()
     {
         await _stop.CancelAsync();
         await _flood;
         using var client = new SeenRequests();
-        // By this clock all its requests come in one second, however slow the machine is.
+        // The manual clock puts all requests into one second, however slow the machine is.
         using var alone = new ServiceCaller(
             new LockServiceOptions
             {
@@ -149,7 +142,8 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task Whoever_leaves_a_line_among_many_holds_nothing_afterwards()
+    [Trait("Category", "Integration")]
+    public async Task Waiters_cancelled_over_the_WebSocket_hold_nothing_afterwards()
     {
         await SharedAsync(1);
         LockHandle? held = await _client.Locks.TryAcquireAsync(_name);
@@ -170,7 +164,7 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
     }
 
     [Fact]
-    public async Task A_message_that_is_no_JSON_is_refused_and_harms_no_other_request()
+    public async Task Malformed_body_is_rejected_without_affecting_other_requests()
     {
         await SharedAsync(1);
 
@@ -179,8 +173,8 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
         );
 
         Assert.Equal(ErrorCodes.InvalidRequest, refused.Code);
-        await GoesOnAsync(500);
-        await EachHappenedOnceAsync();
+        await ProgressAsync(500);
+        await AssertExactlyOnceAsync();
     }
 
     private async Task CountAsync()
@@ -191,32 +185,36 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
         }
     }
 
-    /// <summary>Waits until a socket has been opened, or refused, so often.</summary>
+    /// <summary>Waits until the given number of WebSockets have been opened or rejected.</summary>
     private Task SharedAsync(int times) =>
         Eventually.TrueAsync($"socket {times} is opened", () => _seen.SocketTimes.Length >= times, TimeSpan.FromSeconds(60));
 
-    private async Task GoesOnAsync(int changes)
+    private async Task ProgressAsync(int changes)
     {
         int before = _counted.Count;
-        await Eventually.TrueAsync($"{changes} more changes are made", () => _counted.Count >= before + changes, TimeSpan.FromSeconds(60));
+        await Eventually.TrueAsync(
+            $"{changes} more increments are applied",
+            () => _counted.Count >= before + changes,
+            TimeSpan.FromSeconds(60)
+        );
     }
 
-    /// <summary>Nobody has the answer of another one, and the counter knows of no change that nobody was told of.</summary>
-    private async Task EachHappenedOnceAsync()
+    /// <summary>Checks that every caller got a distinct value, and that the counter has no extra increments.</summary>
+    private async Task AssertExactlyOnceAsync()
     {
         await _stop.CancelAsync();
         await _flood;
         Assert.Equal(Enumerable.Range(1, _counted.Count), _counted.Select(one => (int)one.Value).Order());
-        Assert.Equal(_counted.Count, (await _client.Counters.FindAsync(_name))!.Value);
+        Assert.Equal(_counted.Count, (await _client.Counters.GetAsync(_name))!.Value);
     }
 
-    /// <summary>Keeps what is sent in the usual way, and when sockets were opened.</summary>
+    /// <summary>Records the HTTP requests and the times of WebSocket handshakes.</summary>
     private sealed class SeenRequests() : DelegatingHandler(new SocketsHttpHandler())
     {
         private readonly ConcurrentQueue<(string Path, string? Credentials)> _requests = new();
         private readonly ConcurrentQueue<TimeSpan> _sockets = new();
 
-        internal bool RefusesSockets { get; set; }
+        internal bool RejectsSockets { get; set; }
 
         internal TimeSpan[] SocketTimes => _sockets.ToArray();
 
@@ -230,10 +228,10 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
             _requests.Enqueue((path, request.Headers.Authorization?.ToString()));
             bool isSocket = path == "/v1/socket";
             HttpResponseMessage response =
-                isSocket && RefusesSockets
+                isSocket && RejectsSockets
                     ? new HttpResponseMessage(HttpStatusCode.BadRequest)
                     : await base.SendAsync(request, cancellationToken);
-            if (isSocket && response.StatusCode == (RefusesSockets ? HttpStatusCode.BadRequest : HttpStatusCode.SwitchingProtocols))
+            if (isSocket && response.StatusCode == (RejectsSockets ? HttpStatusCode.BadRequest : HttpStatusCode.SwitchingProtocols))
             {
                 _sockets.Enqueue(TimeProvider.System.GetElapsedTime(0));
             }

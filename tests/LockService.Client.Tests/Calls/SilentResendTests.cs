@@ -4,11 +4,11 @@ using LockService.Contracts;
 using LockService.Testing.Histories;
 using Xunit;
 
-namespace LockService.Client.Tests;
+namespace LockService.Client.Tests.Calls;
 
 /// <summary>
-/// <see cref="HttpClient"/> sends a request without content again, unasked, when its connection ends without an answer. If nobody listens by then, it reports only
-/// that, as if nothing had been sent.
+/// <see cref="HttpClient"/> silently resends a request without content if its connection closes before the response. If the server is gone
+/// by then, it reports only a refused connection, as if nothing had been sent.
 /// </summary>
 public sealed class SilentResendTests : IDisposable
 {
@@ -22,7 +22,7 @@ public sealed class SilentResendTests : IDisposable
     }
 
     [Fact]
-    public async Task The_client_tells_that_a_removal_may_have_been_made_if_the_service_dies_before_it_answers()
+    public async Task Delete_has_an_unknown_outcome_if_the_service_dies_before_responding()
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = _address, RetryTimeout = TimeSpan.FromSeconds(5) });
 
@@ -33,7 +33,7 @@ public sealed class SilentResendTests : IDisposable
     }
 
     [Fact]
-    public async Task A_caller_of_the_fault_suite_does_not_take_such_a_removal_to_the_next_instance()
+    public async Task Fault_suite_caller_does_not_resend_an_interrupted_delete_to_another_instance()
     {
         using var dying = new HttpClient { BaseAddress = _address };
         using var next = new HttpClient(new NotFound()) { BaseAddress = _address };
@@ -55,7 +55,7 @@ public sealed class SilentResendTests : IDisposable
         using var request = new StreamReader(connection.GetStream());
         while (await request.ReadLineAsync() is { Length: > 0 })
         {
-            // The headers, which are all that it has.
+            // Read the headers. The request has no body.
         }
 
         _listener.Stop();

@@ -2,26 +2,44 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using LockService.Contracts;
+using LockService.Contracts.Barriers;
+using LockService.Contracts.Locks;
+using LockService.Contracts.RateLimits;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary>What <c>lockctl</c> says to people, above all when they do not get what they want.</summary>
+/// <summary>The output, error messages and exit codes of <c>lockctl</c>.</summary>
 [Collection(SharedService.Name)]
-public sealed class CommandLineTests(BrittleService service)
+[Trait("Category", "Integration")]
+public sealed class CommandLineTests(ServiceFixture service)
 {
     [Theory]
-    [InlineData("ls")]
-    [InlineData("get", "report")]
-    [InlineData("watch", "report")]
-    [InlineData("top")]
-    public async Task Whoever_looks_while_the_service_is_away_hears_that_it_is_tried_again_and_for_how_long(params string[] command)
+    [InlineData("status")]
+    [InlineData("lock", "get", "report")]
+    [InlineData("lock", "watch", "report")]
+    [InlineData("lock", "top")]
+    public async Task Read_command_reports_its_retries_and_fails_if_the_service_is_down(params string[] command)
     {
         (int exitCode, _, string errors) = await Lockctl.RunAsync(new Uri($"http://127.0.0.1:{FreePort.Next()}"), command);
 
         Assert.Equal(125, exitCode);
-        Assert.Matches("cannot be reached: Connection refused. Trying again for 2 s.\n.*LOCKSERVICE_URL", errors);
+        Assert.Matches("cannot be reached: Connection refused. Retrying for 2 s.\n.*LOCKSERVICE_URL", errors);
+    }
+
+    [Theory]
+    [InlineData("@ann")]
+    [InlineData("user:ann+shop@example.com [5%] #1?")]
+    public async Task Name_with_special_characters_is_taken_literally(string name)
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using LockHandle? held = await client.Locks.TryAcquireAsync(name);
+
+        (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, "lock", "get", name);
+
+        Assert.Equal(0, exitCode);
+        Assert.Contains("billing-7", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -29,8 +47,8 @@ public sealed class CommandLineTests(BrittleService service)
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        await using Lockctl top = Lockctl.Start(new Uri($"http://{silent.LocalEndpoint}"), "top");
-        using Socket request = await Eventually.CompletesAsync("it asks", silent.AcceptSocketAsync());
+        await using Lockctl top = Lockctl.Start(new Uri($"http://{silent.LocalEndpoint}"), "lock", "top");
+        using Socket request = await Eventually.CompletesAsync("lockctl connects", silent.AcceptSocketAsync());
 
         await top.SignalAsync("INT");
 
@@ -40,7 +58,7 @@ public sealed class CommandLineTests(BrittleService service)
     [Theory]
     [InlineData("0", false)]
     [InlineData("2s", true)]
-    public async Task Whoever_does_not_get_a_lock_hears_who_has_it(string wait, bool isToldMeanwhile)
+    public async Task Run_names_the_holder_if_the_lock_is_held(string wait, bool reportsWaiting)
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
         await using LockHandle? held = await client.Locks.TryAcquireAsync("wanted");
@@ -48,8 +66,8 @@ public sealed class CommandLineTests(BrittleService service)
         (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "wanted", "--wait", wait, "--", "true");
 
         Assert.Equal(75, exitCode);
-        Assert.EndsWith("lockctl: wanted was not free in time: held by billing-7.", errors, StringComparison.Ordinal);
-        Assert.Equal(isToldMeanwhile, errors.Contains("waiting for wanted: held by billing-7.", StringComparison.Ordinal));
+        Assert.EndsWith("lockctl: could not acquire wanted: held by billing-7.", errors, StringComparison.Ordinal);
+        Assert.Equal(reportsWaiting, errors.Contains("waiting for wanted: held by billing-7.", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -65,14 +83,20 @@ public sealed class CommandLineTests(BrittleService service)
             "--every",
             "1h"
         );
-        // Commands that only look give up soon, also on a busy machine.
+        // Read commands give up after 2 s, which a busy machine can exceed.
         await Eventually.TrueAsync("it is listed", async () =>
-            (await Lockctl.RunAsync(service.Address, "ls", "schedules", "--prefix", "hourly")).Output == shown
+            (await Lockctl.RunAsync(service.Address, "schedule", "list", "--prefix", "hourly")).Output == shown
         );
-        (int removed, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "rm", "hourly");
-        (int again, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "rm", "hourly");
+        Assert.Contains(
+            "paused",
+            (await Lockctl.RunAsync(service.Address, "schedule", "pause", "hourly")).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(shown, (await Lockctl.RunAsync(service.Address, "schedule", "resume", "hourly")).Output);
+        (int removed, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "delete", "hourly");
+        (int again, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "delete", "hourly");
 
-        Assert.Equal((0, 0, 75), (set, removed, again));
+        Assert.Equal((0, 0, 66), (set, removed, again));
         Assert.Contains("every 60 min", shown, StringComparison.Ordinal);
     }
 
@@ -84,7 +108,7 @@ public sealed class CommandLineTests(BrittleService service)
         await client.RateLimits.TakeAsync("reset", once);
         Assert.False((await client.RateLimits.TakeAsync("reset", once)).Allowed);
 
-        (int reset, _, _) = await Lockctl.RunAsync(service.Address, "reset-rate-limit", "reset", "--reason", "the quota was raised");
+        (int reset, _, _) = await Lockctl.RunAsync(service.Address, "rate-limit", "reset", "reset", "--reason", "the quota was raised");
 
         Assert.Equal(0, reset);
         Assert.True((await client.RateLimits.TakeAsync("reset", once)).Allowed);
@@ -94,19 +118,22 @@ public sealed class CommandLineTests(BrittleService service)
     public async Task Operators_depose_a_leader_remove_a_member_and_resize_a_semaphore()
     {
         await using LockServiceClient client = service.NewClient();
-        await using LeadHandle? lead = await client.Elections.TryLeadAsync("deposed", "node-1");
+        await using LeadershipHandle? lead = await client.Elections.TryCampaignAsync(
+            "deposed",
+            new CampaignOptions { Candidate = "node-1" }
+        );
         await using MemberHandle member = await client.Groups.JoinAsync("shrinking", "worker-1");
 
-        (int deposed, _, string told) = await Lockctl.RunAsync(service.Address, "depose", "deposed", "--reason", "it hangs");
-        (int removed, _, _) = await Lockctl.RunAsync(service.Address, "remove-member", "shrinking", "worker-1");
-        (int again, _, _) = await Lockctl.RunAsync(service.Address, "remove-member", "shrinking", "worker-1");
+        (int deposed, _, string told) = await Lockctl.RunAsync(service.Address, "election", "depose", "deposed", "--reason", "it hangs");
+        (int removed, _, _) = await Lockctl.RunAsync(service.Address, "group", "remove-member", "shrinking", "worker-1");
+        (int again, _, _) = await Lockctl.RunAsync(service.Address, "group", "remove-member", "shrinking", "worker-1");
         (int resized, _, _) = await Lockctl.RunAsync(service.Address, "semaphore", "resize", "resized", "7");
 
-        Assert.Equal((0, 0, 75, 0), (deposed, removed, again, resized));
-        Assert.Contains("node-1 does not lead deposed any more", told, StringComparison.Ordinal);
+        Assert.Equal((0, 0, 66, 0), (deposed, removed, again, resized));
+        Assert.Contains("deposed node-1 as the leader of deposed", told, StringComparison.Ordinal);
         Assert.Null((await client.Elections.GetAsync("deposed")).Leader);
         Assert.Empty((await client.Groups.GetAsync("shrinking")).Members);
-        Assert.Equal(7, (await client.Semaphores.FindAsync("resized"))!.Limit);
+        Assert.Equal(7, (await client.Semaphores.GetAsync("resized"))!.Limit);
     }
 
     [Fact]
@@ -118,39 +145,45 @@ public sealed class CommandLineTests(BrittleService service)
             new ArriveRequest { Participant = "shard-1", Parties = 2 }
         );
         await Eventually.TrueAsync("it is listed", async () =>
-            (await Lockctl.RunAsync(service.Address, "ls", "barriers")).Output.Contains("shard-1", StringComparison.Ordinal)
+            (await Lockctl.RunAsync(service.Address, "barrier", "list")).Output.Contains("shard-1", StringComparison.Ordinal)
         );
 
         Assert.Equal(
-            (0, "", "lockctl: shard-1 went on."),
-            await Lockctl.RunAsync(service.Address, "open-barrier", "import", "--reason", "the other one is empty")
+            (0, "", "lockctl: released shard-1."),
+            await Lockctl.RunAsync(service.Address, "barrier", "open", "import", "--reason", "the other one is empty")
         );
-        Assert.Equal((0, "", "lockctl: nobody waited at import."), await Lockctl.RunAsync(service.Address, "open-barrier", "import"));
-        Assert.Equal(1, (await Eventually.CompletesAsync("it goes on", waiting))!.Parties);
+        Assert.Equal(
+            (0, "", "lockctl: no participant was waiting at import."),
+            await Lockctl.RunAsync(service.Address, "barrier", "open", "import")
+        );
+        Assert.Equal(1, (await Eventually.CompletesAsync("the participant is released", waiting))!.Parties);
     }
 
     [Fact]
-    public async Task Operators_find_what_somebody_has_and_who_did_what()
+    public async Task Owner_and_audit_commands_find_leases_and_requests()
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "etl-9" });
         await using LockHandle? held = await client.Locks.TryAcquireAsync("searched/a");
         await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync("searched", new PermitOptions { Limit = 1 });
-        await using LeadHandle? lead = await client.Elections.TryLeadAsync("searched", "ETL-9");
+        await using LeadershipHandle? lead = await client.Elections.TryCampaignAsync(
+            "searched",
+            new CampaignOptions { Candidate = "ETL-9" }
+        );
 
-        (int found, string output) = await LookAsync("owner", "etl-9");
-        (int nobody, _) = await LookAsync("owner", "etl-10");
+        (int found, string output) = await ReadAsync("owner", "get", "etl-9");
+        (int nobody, _) = await ReadAsync("owner", "get", "etl-10");
         await client.Locks.ForceReleaseAsync("searched/a", "it hangs");
-        (_, string did) = await LookAsync("audit", "--kind", "locks", "--name", "searched/a", "--since", "1h");
-        (_, string before) = await LookAsync("audit", "--kind", "locks", "--name", "searched/a", "--until", "1h");
+        (_, string did) = await ReadAsync("audit", "list", "--kind", "locks", "--name", "searched/a", "--since", "1h");
+        (_, string before) = await ReadAsync("audit", "list", "--kind", "locks", "--name", "searched/a", "--until", "1h");
 
-        Assert.Equal((0, 75), (found, nobody));
+        Assert.Equal((0, 66), (found, nobody));
         Assert.Equal(["KIND", "locks", "semaphores", "elections"], output.Split('\n').Select(line => line.Split(' ')[0]));
         Assert.Contains("it hangs", did, StringComparison.Ordinal);
         Assert.Equal("", before);
     }
 
     [Fact]
-    public async Task Whoever_waits_is_found_once_whoever_is_before_them()
+    public async Task Owner_command_lists_a_waiter_once_even_if_several_holders_block_it()
     {
         var reads = new LockOptions { Mode = LockMode.Shared };
         await using LockServiceClient holder = service.NewClient();
@@ -163,38 +196,38 @@ public sealed class CommandLineTests(BrittleService service)
         Task<LockHandle> reading = reader.Locks.AcquireAsync("awaited", reads with { Wait = TimeSpan.FromMinutes(5) });
         await Eventually.TrueAsync("both wait", async () => (await holder.Locks.GetAsync("awaited")).QueueLength == 2);
 
-        (_, string output) = await LookAsync("owner", "late-");
+        (_, string output) = await ReadAsync("owner", "get", "late-");
         await first.DisposeAsync();
         await second.DisposeAsync();
         await (await writing).DisposeAsync();
         await (await reading).DisposeAsync();
 
         Assert.Equal(
-            ["WHO", "late-writer", "late-reader"],
+            ["OWNER", "late-writer", "late-reader"],
             output.Split('\n').Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2])
         );
     }
 
     [Fact]
-    public async Task An_earlier_version_of_a_key_is_seen_and_restored()
+    public async Task Earlier_config_version_is_printed_and_rolled_back()
     {
         await using LockServiceClient client = service.NewClient();
         await client.Configuration.TryPutAsync("colour", "\"red\""u8.ToArray(), comment: "first");
         await client.Configuration.TryPutAsync("colour", "\"blue\""u8.ToArray());
 
-        (_, string history) = await LookAsync("config", "history", "colour");
-        (_, string first) = await LookAsync("config", "get", "colour", "--version", "1");
-        (int restored, _, _) = await Lockctl.RunAsync(service.Address, "config", "restore", "colour", "1", "--reason", "red sold more");
-        (int unknown, _, _) = await Lockctl.RunAsync(service.Address, "config", "restore", "colour", "9");
+        (_, string history) = await ReadAsync("config", "history", "colour");
+        (_, string first) = await ReadAsync("config", "get", "colour", "--version", "1");
+        (int restored, _, _) = await Lockctl.RunAsync(service.Address, "config", "rollback", "colour", "1", "--reason", "red sold more");
+        (int unknown, _, _) = await Lockctl.RunAsync(service.Address, "config", "rollback", "colour", "9");
 
         Assert.Equal(["VERSION", "2", "1"], history.Split('\n').Select(line => line.Split(' ')[0]));
         Assert.EndsWith("first", history, StringComparison.Ordinal);
-        Assert.Equal(("\"red\"", 0, 75), (first, restored, unknown));
-        Assert.Equal("\"red\"", Encoding.UTF8.GetString((await client.Configuration.FindAsync("colour"))!.Bytes));
+        Assert.Equal(("\"red\"", 0, 66), (first, restored, unknown));
+        Assert.Equal("\"red\"", Encoding.UTF8.GetString((await client.Configuration.GetAsync("colour"))!.Bytes));
     }
 
     [Fact]
-    public async Task A_script_keeps_to_a_rate_limit()
+    public async Task Exhausted_rate_limit_exits_with_75()
     {
         string[] take = ["rate-limit", "take", "scripted", "--limit", "1", "--window", "1h"];
 
@@ -203,8 +236,20 @@ public sealed class CommandLineTests(BrittleService service)
         Assert.Equal(0, (await Lockctl.RunAsync(service.Address, "rate-limit", "give-back", "scripted")).ExitCode);
 
         Assert.Equal(75, exitCode);
-        Assert.StartsWith("lockctl: scripted has 0 left. Come again in ", errors, StringComparison.Ordinal);
+        Assert.StartsWith("lockctl: scripted has 0 tokens left. Retry in ", errors, StringComparison.Ordinal);
         Assert.Equal(0, (await Lockctl.RunAsync(service.Address, take)).ExitCode);
+    }
+
+    [Fact]
+    public async Task Lock_in_its_minimum_hold_is_listed_with_its_last_owner()
+    {
+        await using LockServiceClient client = service.NewClient();
+        var options = new LockOptions { MinHold = TimeSpan.FromDays(1) };
+        await (await client.Locks.AcquireAsync("daily-report", options)).DisposeAsync();
+
+        (_, string output) = await ReadAsync("lock", "list", "--prefix", "daily-report");
+
+        Assert.Contains("(minimum hold of ", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -215,47 +260,99 @@ public sealed class CommandLineTests(BrittleService service)
         await client.Counters.SetAsync("folder/north/1", 1);
         await client.Counters.SetAsync("folder/north/2", 2);
 
-        (int exitCode, string output) = await LookAsync("ls", "counters", "--prefix", "folder/", "--one-level");
-        (_, string json) = await LookAsync("ls", "counters", "--prefix", "folder/", "--one-level", "--json");
+        (int exitCode, string output) = await ReadAsync("counter", "list", "--prefix", "folder/", "--one-level");
+        (_, string json) = await ReadAsync("counter", "list", "--prefix", "folder/", "--one-level", "--json");
 
         Assert.Equal(0, exitCode);
         Assert.Equal(["COUNTER", "folder/north/", "folder/total"], output.Split('\n').Select(line => line.Split(' ')[0]));
         Assert.StartsWith("""{"prefix":"folder/north/"}""" + "\n", json, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("équipe/report")]
-    [InlineData("locks/équipe/report")]
-    public async Task A_lock_may_have_slashes_in_its_name(string typed)
+    [Fact]
+    public async Task A_lock_may_have_slashes_in_its_name()
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-8" });
         await using LockHandle? held = await client.Locks.TryAcquireAsync("équipe/report");
 
-        (int exitCode, string output) = await LookAsync("get", typed);
+        (int exitCode, string output) = await ReadAsync("lock", "get", "équipe/report");
 
         Assert.Equal(0, exitCode);
         Assert.Contains("billing-8", output, StringComparison.Ordinal);
-        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "get", "équipe//report")).ExitCode);
+        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "lock", "get", "équipe//report")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Lock_is_acquired_renewed_and_released_by_separate_processes()
+    {
+        (int acquired, string lease, _) = await Lockctl.RunAsync(service.Address, "lock", "acquire", "manual", "--ttl", "10m");
+
+        Assert.Equal(0, acquired);
+        Assert.Equal(75, await ExitCodeAsync("lock", "acquire", "manual"));
+        Assert.Equal(0, await ExitCodeAsync("lock", "renew", "manual", lease));
+        Assert.Equal(0, await ExitCodeAsync("lock", "release", "manual", lease));
+        Assert.Equal(124, await ExitCodeAsync("lock", "renew", "manual", lease));
+        Assert.Equal(124, await ExitCodeAsync("lock", "renew", "manual", $"-h{lease[2..]}"));
+    }
+
+    [Fact]
+    public async Task Message_is_enqueued_dequeued_returned_and_acknowledged()
+    {
+        Assert.Equal(125, await ExitCodeAsync("queue", "enqueue", "manual", "1,\"priority\":9"));
+        Assert.Equal(0, await ExitCodeAsync("queue", "enqueue", "manual", "{\n\"to\":1}"));
+
+        string[] first = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "manual")).Output.Split('\t');
+        Assert.Equal("{ \"to\":1}", first[1]);
+        Assert.Equal(0, await ExitCodeAsync("queue", "nack", "manual", first[0]));
+        string[] second = (await Lockctl.RunAsync(service.Address, "queue", "dequeue", "manual", "--wait", "forever")).Output.Split('\t');
+        Assert.Equal(0, await ExitCodeAsync("queue", "ack", "manual", second[0]));
+        Assert.Equal(75, await ExitCodeAsync("queue", "dequeue", "manual"));
     }
 
     [Theory]
-    [InlineData("acquire report", "lockctl run report -- ")]
-    [InlineData("release report", "lockctl force-release report")]
-    [InlineData("list", "lockctl ls")]
-    [InlineData("frobnicate", "There are run, elect")]
-    public async Task Commands_of_other_tools_lead_to_those_that_there_are(string typed, string hint)
-    {
-        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, typed.Split(' '));
+    [InlineData("counter get missing")]
+    [InlineData("queue pause missing")]
+    public async Task Missing_resource_exits_with_66_and_not_with_the_code_for_try_again(string command) =>
+        Assert.Equal(66, await ExitCodeAsync(command.Split(' ')));
 
-        Assert.Equal(125, exitCode);
-        Assert.Contains(hint, errors, StringComparison.Ordinal);
+    [Fact]
+    public async Task Proxy_variable_applies_to_remote_hosts_but_not_to_loopback()
+    {
+        // The service plays the proxy for the remote host, and rejects the foreign Host header. Nothing listens on the other proxy.
+        await using Lockctl remote = Lockctl.Start(
+            new Uri("http://locks.invalid"),
+            [$"http_proxy={service.Address}"],
+            ["counter", "increment", "proxied"]
+        );
+        await using Lockctl local = Lockctl.Start(
+            service.Address,
+            [$"http_proxy=http://127.0.0.1:{FreePort.Next()}", "no_proxy=", "NO_PROXY="],
+            ["counter", "increment", "direct"]
+        );
+
+        Assert.Equal(0, await local.EndAsync());
+        Assert.Contains(ErrorCodes.ForbiddenHost, await remote.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("election campaign outlasting -- true")]
+    [InlineData("run outlasting --once-per 1d -- true")]
+    public async Task Unlimited_wait_survives_a_70_second_outage(string command)
+    {
+        Task outage = service.SimulateOutageAsync(TimeSpan.FromSeconds(70));
+
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, command.Split(' '));
+
+        await outage;
+        Assert.Equal(0, exitCode);
+        Assert.Contains("Retrying until the wait ends.", errors, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("no-such-program", 127, "lockctl: no-such-program: command not found")]
     [InlineData("./no-such-program", 127, "lockctl: ./no-such-program: no such file")]
     [InlineData("/etc/passwd", 126, "lockctl: /etc/passwd: Permission denied")]
-    public async Task A_program_that_cannot_be_run_is_told_as_shells_do(string program, int expected, string message)
+    public async Task Program_that_cannot_start_is_reported_like_in_a_shell(string program, int expected, string message)
     {
         (int exitCode, _, string errors) = await Lockctl.RunAsync(service.Address, "run", "free", "--", program);
 
@@ -263,16 +360,16 @@ public sealed class CommandLineTests(BrittleService service)
     }
 
     [Fact]
-    public async Task Whoever_breaks_a_lock_hears_from_whom_it_was_taken()
+    public async Task Force_release_names_the_previous_holder()
     {
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
         await using LockHandle? held = await client.Locks.TryAcquireAsync("stuck");
 
         Assert.Equal(
-            (0, "", "lockctl: stuck was taken from billing-7."),
-            await Lockctl.RunAsync(service.Address, "force-release", "stuck")
+            (0, "", "lockctl: revoked stuck from billing-7."),
+            await Lockctl.RunAsync(service.Address, "lock", "force-release", "stuck")
         );
-        Assert.Equal((0, "", "lockctl: nobody held stuck."), await Lockctl.RunAsync(service.Address, "force-release", "stuck"));
+        Assert.Equal((0, "", "lockctl: stuck was not held."), await Lockctl.RunAsync(service.Address, "lock", "force-release", "stuck"));
     }
 
     [Fact]
@@ -293,13 +390,15 @@ public sealed class CommandLineTests(BrittleService service)
         Assert.All(programs, program => Assert.Contains("LOCKSERVICE_KEY", File.ReadAllText(program), StringComparison.Ordinal));
     }
 
-    /// <summary>What a command says that only looks. Those give up soon, also on a busy machine.</summary>
-    private async Task<(int ExitCode, string Output)> LookAsync(params string[] command)
+    private async Task<int> ExitCodeAsync(params string[] command) => (await Lockctl.RunAsync(service.Address, command)).ExitCode;
+
+    /// <summary>Runs a read command, and repeats it if its 2 s timeout expires on a busy machine.</summary>
+    private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
     {
-        (int ExitCode, string Output, string Errors) said = (0, "", "");
-        await Eventually.TrueAsync("the service has answered", async () =>
-            !(said = await Lockctl.RunAsync(service.Address, command)).Errors.Contains("cannot be reached", StringComparison.Ordinal)
+        (int ExitCode, string Output, string Errors) reported = (0, "", "");
+        await Eventually.TrueAsync("the service responds", async () =>
+            !(reported = await Lockctl.RunAsync(service.Address, command)).Errors.Contains("cannot be reached", StringComparison.Ordinal)
         );
-        return (said.ExitCode, said.Output);
+        return (reported.ExitCode, reported.Output);
     }
 }

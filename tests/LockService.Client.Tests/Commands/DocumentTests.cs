@@ -5,10 +5,11 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary>Runs every console line of docs/lockctl.md, in order, and compares what is printed with what stands there.</summary>
+/// <summary>Runs the console examples of docs/guides/lockctl.md in order, and compares their output with the page.</summary>
+[Trait("Category", "Integration")]
 public sealed partial class DocumentTests : IAsyncLifetime
 {
-    private readonly BrittleService _service = new();
+    private readonly ServiceFixture _service = new();
 
     public Task InitializeAsync() => _service.InitializeAsync();
 
@@ -17,7 +18,7 @@ public sealed partial class DocumentTests : IAsyncLifetime
     [Fact]
     public async Task Every_line_prints_what_the_document_shows()
     {
-        string document = await File.ReadAllTextAsync(Repository.File("docs/lockctl.md"));
+        string document = await File.ReadAllTextAsync(Repository.File("docs/guides/lockctl.md"));
         string shown = string.Concat(
             Regex.Matches(document, "```console\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value)
         );
@@ -36,11 +37,11 @@ public sealed partial class DocumentTests : IAsyncLifetime
         await bash.WaitForExitAsync();
 
         Assert.NotEmpty(script);
-        Assert.Equal(Steady(shown), Steady(printed));
+        Assert.Equal(Normalize(shown), Normalize(printed));
     }
 
-    /// <summary>Without what differs from run to run.</summary>
-    private static string Steady(string text) => Changing().Replace(text, "");
+    /// <summary>Removes the values that differ between runs.</summary>
+    private static string Normalize(string text) => Changing().Replace(text, "");
 
     [GeneratedRegex("""(?<=token |"version":)\d+|(?<="modifiedAt":")[^"]+""")]
     private static partial Regex Changing();

@@ -4,42 +4,43 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary>With <c>--json</c> programs can read whatever a command has to say.</summary>
+/// <summary>Every command prints JSON with <c>--json</c>.</summary>
 [Collection(SharedService.Name)]
-public sealed class JsonOutputTests(BrittleService service)
+[Trait("Category", "Integration")]
+public sealed class JsonOutputTests(ServiceFixture service)
 {
     [Theory]
-    [InlineData("counter add told", "value")]
-    [InlineData("semaphore resize told 3", "limit")]
-    [InlineData("force-release told", "held")]
-    [InlineData("depose told", "candidates")]
-    [InlineData("queue pause told", "ready")]
-    [InlineData("queue redrive told", "redriven")]
-    [InlineData("config put told /etc/hostname", "version")]
-    [InlineData("config restore told 1", "version")]
-    [InlineData("open-barrier told", "participants")]
-    [InlineData("rate-limit take told --limit 5", "remaining")]
-    public async Task Every_command_answers_with_an_object(string command, string member)
+    [InlineData("counter increment printed", "value")]
+    [InlineData("semaphore resize printed 3", "limit")]
+    [InlineData("lock force-release printed", "held")]
+    [InlineData("election depose printed", "candidates")]
+    [InlineData("queue pause printed", "ready")]
+    [InlineData("queue redrive printed", "redriven")]
+    [InlineData("config put printed /etc/hostname", "version")]
+    [InlineData("config rollback printed 1", "version")]
+    [InlineData("barrier open printed", "participants")]
+    [InlineData("rate-limit take printed --limit 5", "remaining")]
+    public async Task Command_prints_a_JSON_object(string command, string field)
     {
-        // There is a queue then, and a key.
+        // Some of the commands need an existing queue or key.
         await using LockServiceClient client = service.NewClient();
-        await client.Queues.SetAsync("told", new());
-        await client.Configuration.TryPutAsync("told", "1"u8.ToArray());
+        await client.Queues.SetAsync("printed", new());
+        await client.Configuration.TryPutAsync("printed", "1"u8.ToArray());
 
         (int exitCode, string output, string errors) = await Lockctl.RunAsync(service.Address, [.. command.Split(' '), "--json"]);
 
         Assert.True(exitCode == 0, errors);
-        Assert.NotNull(JsonNode.Parse(output)![member]);
+        Assert.NotNull(JsonNode.Parse(output)![field]);
     }
 
     [Fact]
-    public async Task A_refusal_is_an_object_at_the_end_of_the_errors()
+    public async Task Rejection_is_a_JSON_object_on_the_last_line_of_standard_error()
     {
         (int exitCode, string output, string errors) = await Lockctl.RunAsync(
             service.Address,
             "semaphore",
             "resize",
-            "told",
+            "printed",
             "0",
             "--json"
         );

@@ -3,9 +3,10 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary><c>lockctl run --once-per</c>: what several machines try and one does.</summary>
+/// <summary><c>lockctl run --once-per</c>: several machines try, and one runs the command.</summary>
 [Collection(SharedService.Name)]
-public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
+[Trait("Category", "Integration")]
+public sealed class OncePerPeriodTests(ServiceFixture service) : IDisposable
 {
     private readonly string _name = $"nightly-{Guid.NewGuid():n}";
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-");
@@ -17,7 +18,7 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task Of_all_who_try_one_runs_the_command_and_the_others_say_who_it_was()
+    public async Task One_of_several_clients_runs_the_command_and_the_others_name_it()
     {
         Lockctl[] servers = [.. Enumerable.Range(0, 3).Select(_ => Start("1d", "sleep 0.5"))];
         foreach (Lockctl server in servers)
@@ -25,18 +26,36 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
             Assert.Equal(0, await server.EndAsync());
         }
 
-        string[] said = await Task.WhenAll(servers.Select(server => server.Errors));
-        (int lateExit, _, string lateSaid) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true"));
+        string[] reported = await Task.WhenAll(servers.Select(server => server.Errors));
+        (int lateExit, _, string lateErrors) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true"));
 
-        Lockctl runner = servers[Array.IndexOf(said, "")];
+        Lockctl runner = servers[Array.IndexOf(reported, "")];
         string line = $"lockctl: {_name} was run by {Environment.MachineName}:{runner.Id}.";
         Assert.Equal(1, RunCount);
-        Assert.Equal(["", line, line], said.Select(text => text.TrimEnd()).Order());
-        Assert.Equal((0, line), (lateExit, lateSaid));
+        Assert.Equal(["", line, line], reported.Select(text => text.TrimEnd()).Order());
+        Assert.Equal((0, line), (lateExit, lateErrors));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(3, 2)]
+    public async Task Waiters_repeat_a_run_that_outlasts_its_period_only_if_it_fails(int exitCode, int expectedRuns)
+    {
+        await using Lockctl first = Start("1s", $"while [ ! -e \"$0.end\" ]; do sleep 0.05; done; sleep 1; exit {exitCode}");
+        await Eventually.TrueAsync("the first client runs the command", () => RunCount == 1);
+        await using Lockctl second = Start("1m", "true");
+        await using Lockctl third = Start("1m", "true");
+        await using var observer = new LockServiceClient(new LockServiceOptions { Url = service.Address });
+        await Eventually.TrueAsync("the other two are queued", async () => (await observer.Locks.GetAsync(_name)).QueueLength == 2);
+
+        await File.WriteAllTextAsync($"{Runs}.end", "");
+
+        Assert.Equal((exitCode, 0, 0), (await first.EndAsync(), await second.EndAsync(), await third.EndAsync()));
+        Assert.Equal(expectedRuns, RunCount);
     }
 
     [Fact]
-    public async Task It_is_run_again_when_the_period_is_over()
+    public async Task Command_runs_again_after_the_period()
     {
         await Lockctl.RunAsync(service.Address, Arguments("2s", "true"));
 
@@ -60,7 +79,7 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
     }
 
     [Fact]
-    public async Task A_command_that_fails_uses_the_period_up_if_that_is_wanted()
+    public async Task Failed_command_uses_up_the_period_with_count_failures()
     {
         Assert.Equal(3, (await Lockctl.RunAsync(service.Address, Arguments("1d", "exit 3", "--count-failures"))).ExitCode);
         Assert.Equal(0, (await Lockctl.RunAsync(service.Address, Arguments("1d", "true"))).ExitCode);
@@ -74,12 +93,12 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
         await using Lockctl killed = Start("1d", "sleep 100", "--ttl", "3s");
         await Eventually.TrueAsync("it runs", () => RunCount == 1);
         await using Lockctl next = Start("1d", "true");
-        (int impatient, _, string said) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true", "--wait", "0"));
+        (int impatient, _, string reported) = await Lockctl.RunAsync(service.Address, Arguments("1d", "true", "--wait", "0"));
         await killed.SignalAsync("KILL");
 
         Assert.Equal(0, await next.EndAsync());
         Assert.Equal(2, RunCount);
-        Assert.Equal((0, $"lockctl: {_name} is being run by {Environment.MachineName}:{killed.Id}."), (impatient, said));
+        Assert.Equal((0, $"lockctl: {_name} is being run by {Environment.MachineName}:{killed.Id}."), (impatient, reported));
     }
 
     [Theory]
@@ -87,7 +106,7 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
     [InlineData("--once-per", "32d")]
     [InlineData("--once-per", "forever")]
     [InlineData("--once-per", "1d", "--shared")]
-    public async Task What_makes_no_sense_is_refused(params string[] options) =>
+    public async Task Invalid_period_or_option_combination_is_rejected(params string[] options) =>
         Assert.Equal(125, (await Lockctl.RunAsync(service.Address, ["run", _name, .. options, "--", "true"])).ExitCode);
 
     private Lockctl Start(string period, string command, params string[] options) =>

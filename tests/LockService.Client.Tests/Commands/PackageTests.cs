@@ -4,11 +4,12 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary>What <c>deploy/package.sh</c> makes of <c>lockctl</c> for this machine, installed and used as by its users.</summary>
+/// <summary>Builds <c>lockctl</c> with <c>deploy/package.sh</c>, installs it and runs it.</summary>
 [Collection(SharedService.Name)]
-public sealed class PackageTests(BrittleService service) : IDisposable
+[Trait("Category", "Long")]
+public sealed class PackageTests(ServiceFixture service) : IDisposable
 {
-    /// <summary>One that is not native, since the compiler for that would take a minute. The same is made for other platforms.</summary>
+    /// <summary>Builds without Native AOT, which would take a minute. Packages for other platforms are built the same way.</summary>
     private const string Script = """
         set -e
         PublishAot=false DPKG_DEB_COMPRESSOR_TYPE=none "$REPOSITORY/deploy/package.sh" --here --to packages lockctl > log || { cat log; exit 1; }
@@ -20,7 +21,7 @@ public sealed class PackageTests(BrittleService service) : IDisposable
         _lockctl
         echo "${COMPREPLY[@]}"
         lockctl run packaged -- sh -c 'echo "$LOCKSERVICE_NAME"'
-        lockctl counter add packaged
+        lockctl counter increment packaged
         dpkg-deb --extract packages/lockctl_*.deb debian
         cmp own/bin/lockctl debian/usr/bin/lockctl
         echo >> packages/lockctl-linux-*

@@ -3,11 +3,12 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary><c>lockctl run</c>: what becomes of the job, whatever becomes of the command.</summary>
+/// <summary><c>lockctl run</c>: the job never outlives its lock, even if <c>lockctl</c> is killed or frozen.</summary>
 [Collection(SharedService.Name)]
-public sealed class RunCommandTests(BrittleService service) : IDisposable
+[Trait("Category", "Integration")]
+public sealed class RunCommandTests(ServiceFixture service) : IDisposable
 {
-    /// <summary>A child in the job's group, and one that has left it, both of which write for as long as they live.</summary>
+    /// <summary>Starts one child in the job's process group and one outside it. Both ignore SIGTERM and keep writing.</summary>
     private const string StubbornJob = """
         trap '' TERM HUP INT
         beat() { while :; do echo "$1" >> "$0"; sleep 0.05; done; }
@@ -15,6 +16,8 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
         setsid bash -c 'trap "" TERM HUP INT; while :; do echo stray >> "$0"; sleep 0.05; done' "$0" &
         wait
         """;
+
+    private const string ProcessGroupOnly = "LOCKCTL_PROCESS_GROUP_ONLY=1";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-");
 
@@ -42,14 +45,14 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_done_has_documented_exit_codes()
+    public async Task Failures_have_the_documented_exit_codes()
     {
         await using LockServiceClient client = service.NewClient();
         await using LockHandle? held = await client.Locks.TryAcquireAsync("taken");
 
         Assert.Equal(75, (await Lockctl.RunAsync(service.Address, "run", "taken", "--wait", "0", "--", "true")).ExitCode);
         Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "run", "--what", "--", "true")).ExitCode);
-        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "run", "not valid", "--", "true")).ExitCode);
+        Assert.Equal(125, (await Lockctl.RunAsync(service.Address, "run", "not//valid", "--", "true")).ExitCode);
         Assert.Equal(126, (await Lockctl.RunAsync(service.Address, "run", "free", "--", "/etc/passwd")).ExitCode);
         Assert.Equal(127, (await Lockctl.RunAsync(service.Address, "run", "free", "--", "no-such-program")).ExitCode);
         Assert.Equal(137, (await Lockctl.RunAsync(service.Address, "run", "free", "--", "sh", "-c", "kill -9 $$")).ExitCode);
@@ -58,7 +61,7 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
     [Theory]
     [InlineData("KILL")]
     [InlineData("STOP")]
-    public async Task A_command_that_is_killed_or_frozen_takes_its_whole_job_with_it(string signal)
+    public async Task Job_and_its_children_die_if_lockctl_is_killed_or_frozen(string signal)
     {
         await using Lockctl command = Lockctl.Start(
             service.Address,
@@ -91,8 +94,44 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
         Assert.Equal(length, new FileInfo(Beats).Length);
     }
 
+    [Theory]
+    [InlineData("KILL", "wait")]
+    [InlineData("STOP", "wait")]
+    [InlineData("STOP", "until [ -e \"$0.end\" ]; do sleep 0.05; done")]
+    public async Task With_process_groups_only_as_on_macOS_the_job_dies_although_lockctl_is_killed_or_frozen(string signal, string ending)
+    {
+        string script = $"trap '' TERM; sleep 1000 & echo $! > \"$0.new\"; mv \"$0.new\" \"$0\"; {ending}";
+        await using Lockctl command = Lockctl.Start(
+            service.Address,
+            [ProcessGroupOnly],
+            ["run", _directory.Name, "--ttl", "6s", "--", "bash", "-c", script, Beats]
+        );
+        await Eventually.TrueAsync("the job's child runs", () => File.Exists(Beats));
+        string child = (await File.ReadAllTextAsync(Beats)).Trim();
+
+        await command.SignalAsync(signal);
+        await File.WriteAllTextAsync($"{Beats}.end", "");
+
+        await using LockServiceClient client = service.NewClient();
+        await using LockHandle next = await client.Locks.AcquireAsync(_directory.Name, new LockOptions { Wait = Timeout.InfiniteTimeSpan });
+        Assert.False(File.Exists($"/proc/{child}/cmdline") && (await File.ReadAllTextAsync($"/proc/{child}/cmdline")).Length > 0);
+    }
+
     [Fact]
-    public async Task What_the_job_leaves_behind_ends_before_the_lock_is_free()
+    public async Task With_process_groups_only_the_exit_code_is_passed_through_and_the_jobs_own_variables_win()
+    {
+        await using Lockctl command = Lockctl.Start(
+            service.Address,
+            [ProcessGroupOnly, "LOCKSERVICE_NAME=outer"],
+            ["run", "inner", "--", "sh", "-c", "sleep 1000 & echo $LOCKSERVICE_NAME; exit 7"]
+        );
+
+        // The output ends only when the background child, which shares the pipe, has been killed.
+        Assert.Equal((7, "inner\n"), (await command.EndAsync(), await Eventually.CompletesAsync("the output ends", command.Output)));
+    }
+
+    [Fact]
+    public async Task Background_children_are_killed_before_the_lock_is_released()
     {
         (int exitCode, _, _) = await Lockctl.RunAsync(
             service.Address,
@@ -115,7 +154,7 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
     }
 
     [Fact]
-    public async Task A_job_may_end_in_its_own_way_when_the_command_is_told_to_end()
+    public async Task SIGTERM_is_forwarded_and_the_job_exits_with_its_own_code()
     {
         await using Lockctl command = Lockctl.Start(
             service.Address,
@@ -136,9 +175,9 @@ public sealed class RunCommandTests(BrittleService service) : IDisposable
     }
 
     [Fact]
-    public async Task A_job_is_ended_at_once_when_its_lock_is_broken()
+    public async Task Job_is_killed_immediately_on_force_release()
     {
-        // Its next renewal is hours away.
+        // The next renewal is hours away, so only the revocation stream can notify the holder.
         await using LockServiceClient client = service.NewClient();
         await using Lockctl command = Lockctl.Start(
             service.Address,

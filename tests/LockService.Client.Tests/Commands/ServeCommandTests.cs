@@ -3,7 +3,8 @@ using Xunit;
 
 namespace LockService.Client.Tests.Commands;
 
-/// <summary><c>lockctl serve</c>, with the service that was built with the tests in the place of the packaged one.</summary>
+/// <summary><c>lockctl serve</c>, using the service that was built with the tests.</summary>
+[Trait("Category", "Integration")]
 public sealed class ServeCommandTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("lockservice-serve-");
@@ -11,10 +12,10 @@ public sealed class ServeCommandTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task The_service_runs_where_other_commands_look_for_it_and_ends_when_it_is_told_to()
+    public async Task Service_serves_the_configured_URL_with_its_path_and_stops_on_SIGTERM()
     {
         File.CreateSymbolicLink(Path.Combine(_folder.FullName, "lockservice"), Path.Combine(AppContext.BaseDirectory, "LockService.Api"));
-        var address = new Uri($"http://127.0.0.1:{FreePort.Next()}");
+        var address = new Uri($"http://127.0.0.1:{FreePort.Next()}/shard-a/");
         await using Lockctl service = Lockctl.Start(
             address,
             [$"PATH={_folder}:{Environment.GetEnvironmentVariable("PATH")}"],
@@ -23,14 +24,16 @@ public sealed class ServeCommandTests : IDisposable
 
         await using var client = new LockServiceClient(new LockServiceOptions { Url = address, RetryTimeout = TimeSpan.FromMinutes(2) });
         long added = (await client.Counters.IncrementAsync("served")).Value;
+        (int exitCode, string value, _) = await Lockctl.RunAsync(new Uri(address, "/shard-a"), "counter", "increment", "served");
         await service.SignalAsync("TERM");
 
         Assert.Equal((1, 0), (added, await service.EndAsync()));
+        Assert.Equal((0, "2"), (exitCode, value.Trim()));
         Assert.Contains("The state is in memory", await service.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Where_the_service_is_missing_it_is_told_how_to_get_it()
+    public async Task Missing_service_executable_prints_the_install_command()
     {
         (int exitCode, _, string errors) = await Lockctl.RunAsync(new Uri("http://127.0.0.1:1"), "serve");
 

@@ -3,8 +3,7 @@ using System.Globalization;
 namespace LockService.Client.Tests.Faults;
 
 /// <summary>
-/// What jobs wrote into one file for as long as they worked: <c>NAME TIME</c> a line, by the machine's monotonic clock. The order of the lines is that of the writes, so
-/// that no clock decides who came first.
+/// The heartbeats that jobs appended to one file, as <c>NAME TIME</c> lines. Overlap is judged by the order of the lines, not by a clock.
 /// </summary>
 internal sealed class Beats
 {
@@ -15,10 +14,10 @@ internal sealed class Beats
             .. lines.Select(line => line.Split(' ')).Select(words => (words[0], double.Parse(words[1], CultureInfo.InvariantCulture))),
         ];
 
-    /// <summary>The jobs in the order in which they began.</summary>
+    /// <summary>The jobs in the order in which they started.</summary>
     internal IReadOnlyList<string> Jobs => [.. _lines.Select(line => line.Job).Distinct()];
 
-    /// <summary>The first place where a job works although another one has begun since; null if there is none.</summary>
+    /// <summary>Describes the first heartbeat of a job after another job has started; null if there is none.</summary>
     internal string? Overlap
     {
         get
@@ -40,7 +39,9 @@ internal sealed class Beats
         }
     }
 
-    /// <summary>The shortest time between the last sign of one job and the first one of the next, in seconds; null if there was but one.</summary>
+    /// <summary>
+    /// The shortest time between one job's last heartbeat and the next job's first, in seconds; null if only one job ran.
+    /// </summary>
     internal double? ShortestGap =>
         _lines
             .Zip(_lines.Skip(1))

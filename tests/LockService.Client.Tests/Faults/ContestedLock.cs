@@ -3,18 +3,18 @@ using LockService.Testing;
 
 namespace LockService.Client.Tests.Faults;
 
-/// <summary>One run: a job holds a lock, another one waits for it, and something happens to the command of the first.</summary>
-/// <param name="service">The service.</param>
-/// <param name="name">The lock.</param>
-/// <param name="file">Where both jobs write.</param>
+/// <summary>One trial: a job holds a lock, a second job waits for it, and the first job's <c>lockctl</c> is disturbed.</summary>
+/// <param name="service">The service's URL.</param>
+/// <param name="name">The lock's name.</param>
+/// <param name="file">The file to which both jobs write.</param>
 internal sealed class ContestedLock(Uri service, string name, string file) : IAsyncDisposable
 {
     internal const int TtlSeconds = 3;
 
-    /// <summary>The exit code that says that the lease was in danger.</summary>
+    /// <summary>The exit code for a lost lease.</summary>
     private const int Ended = 124;
 
-    /// <summary>Writes a line every 20 ms, in a child of the job's own process: ending that one alone would not do.</summary>
+    /// <summary>Writes a line every 20 ms from a child process, so that killing only the job's main process is not enough.</summary>
     private const string Work = """
         perl -e '
           sub now { open my $up, "<", "/proc/uptime"; (split " ", <$up>)[0] }
@@ -30,7 +30,9 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
 
     internal Beats Beats => new(File.ReadAllLines(file));
 
-    /// <summary>Starts the job that will be disturbed, and waits until it works. On a busy machine its lease may be in danger before it could begin.</summary>
+    /// <summary>
+    /// Starts the first job and waits for its first heartbeat. On a busy machine it can lose its lease before that, and is restarted.
+    /// </summary>
     internal async Task StartFirstAsync(double seconds, bool isStubborn)
     {
         Lockctl first = Start("first", seconds, isStubborn);
@@ -50,13 +52,15 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
         );
     }
 
-    /// <summary>Starts the job that waits.</summary>
+    /// <summary>Starts the second job, which waits for the lock.</summary>
     internal void StartSecond() => _commands.Add(Start("second", 0.3, isStubborn: false));
 
-    /// <summary>Sends a signal to the command of the first job, not to the job.</summary>
+    /// <summary>Sends a signal to the first job's <c>lockctl</c>, not to the job.</summary>
     internal Task DisturbAsync(string signal) => _commands[0].SignalAsync(signal);
 
-    /// <summary>Freezes the guardian of the first job: the only child of its command. It goes on when this is disposed, and then ends the job.</summary>
+    /// <summary>
+    /// Freezes the first job's guardian, the only child of its <c>lockctl</c>. Disposal resumes the guardian, which then kills the job.
+    /// </summary>
     internal async Task FreezeGuardianAsync()
     {
         string[] children =
@@ -64,14 +68,11 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
             .. Directory.GetDirectories($"/proc/{_commands[0].Id}/task").Select(thread => File.ReadAllText($"{thread}/children")),
         ];
         _guardian = int.Parse(string.Concat(children), CultureInfo.InvariantCulture);
-        await Lockctl.SignalAsync(_guardian, "STOP");
+        await ChildProcess.TrySignalAsync(_guardian, "STOP");
     }
 
-    /// <summary>
-    /// Waits until the second job has worked. Then the first one must have ended, whatever it was that happened. The second one may have been ended before it could begin,
-    /// and is started again then.
-    /// </summary>
-    /// <returns>What the second command said if it failed.</returns>
+    /// <summary>Waits until the second job has run, and restarts it if it lost its lease before its first heartbeat.</summary>
+    /// <returns>The second <c>lockctl</c>'s error output if it failed.</returns>
     internal async Task<string> EndAsync()
     {
         int exitCode;
@@ -87,7 +88,7 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
     {
         if (_guardian > 0)
         {
-            await Lockctl.SignalAsync(_guardian, "CONT");
+            await ChildProcess.TrySignalAsync(_guardian, "CONT");
         }
 
         foreach (Lockctl command in _commands)

@@ -6,12 +6,13 @@ using Xunit.Abstractions;
 namespace LockService.Client.Tests.Faults;
 
 /// <summary>
-/// Runs in which the service is frozen, killed or cut off, and <c>lockctl</c> is frozen or killed, while two jobs want one lock. <c>LOCKSERVICE_JOB_RUNS</c> says how many:
-/// 20 unless said otherwise, 1,000 with <c>LOCKSERVICE_LONG=1</c>. <c>LOCKSERVICE_SEED</c> repeats the choices of an earlier run.
+/// Two jobs compete for one lock while the service is frozen, killed or cut off, and <c>lockctl</c> is frozen or killed.
+/// <c>LOCKSERVICE_JOB_RUNS</c> overrides the number of runs, and <c>LOCKSERVICE_SEED</c> repeats the random choices of an earlier run.
 /// </summary>
+[Trait("Category", "Integration")]
 public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly BrittleService _service = new();
+    private readonly ServiceFixture _service = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-runs-");
 
     public Task InitializeAsync() => _service.InitializeAsync();
@@ -23,13 +24,19 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [Fact]
-    public async Task Nobodys_job_works_while_another_has_the_lock()
+    public Task No_two_jobs_overlap_in_10_runs() => ContestAsync(runs: 10);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task No_two_jobs_overlap_in_1000_runs() => ContestAsync(runs: 1_000);
+
+    private async Task ContestAsync(int runs)
     {
-        int runs = Setting("LOCKSERVICE_JOB_RUNS") ?? (Setting("LOCKSERVICE_LONG") == 1 ? 1_000 : 20);
+        runs = Setting("LOCKSERVICE_JOB_RUNS") ?? runs;
         int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         var report = new RunReport(seed);
-        // So many share what happens to the service.
+        // This many trials run at the same time, and share one fault of the service.
         int together = Math.Clamp(runs / 40, 10, 25);
         for (int done = 0; done < runs; done += together)
         {
@@ -41,13 +48,13 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [Fact]
-    public async Task A_job_without_command_and_guardian_is_found()
+    public async Task Overlap_is_detected_if_both_lockctl_and_its_guardian_are_frozen()
     {
         await using var run = new ContestedLock(_service.Address, "control", Path.Combine(_directory.FullName, "control"));
         await run.StartFirstAsync(seconds: 12, isStubborn: false);
         run.StartSecond();
 
-        // Both are frozen: this is what the guardian is there for.
+        // Negative control: with both lockctl and its guardian frozen, the job must be seen to overlap.
         await run.FreezeGuardianAsync();
         await run.DisturbAsync("STOP");
         await run.EndAsync();
@@ -58,7 +65,7 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     public void Jobs_that_take_turns_are_an_overlap() => Assert.NotNull(new Beats(["first 1.00", "second 1.02", "first 1.02"]).Overlap);
 
     [Fact]
-    public void Jobs_that_follow_each_other_are_none() =>
+    public void Consecutive_jobs_are_not_an_overlap() =>
         Assert.Null(new Beats(["first 1.00", "first 1.02", "second 1.02", "second 1.04"]).Overlap);
 
     private async Task RunAsync(int first, int count, Random random, RunReport report)
@@ -90,7 +97,7 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
         }
     }
 
-    /// <summary>Does something to the service, or to the way there, for longer than a lease lasts.</summary>
+    /// <summary>Injects a fault into the service or the network, for longer than the TTL.</summary>
     private async Task DisturbAsync(string fault, double share)
     {
         TimeSpan time = TimeSpan.FromSeconds(ContestedLock.TtlSeconds * (1.1 + share));

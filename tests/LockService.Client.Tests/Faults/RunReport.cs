@@ -3,14 +3,14 @@ using System.Text;
 
 namespace LockService.Client.Tests.Faults;
 
-/// <summary>What came of all runs.</summary>
+/// <summary>The results of all trials.</summary>
 internal sealed class RunReport(int seed)
 {
     private readonly SortedDictionary<string, int> _faults = new(StringComparer.Ordinal);
     private readonly List<double> _gaps = [];
     private int _runs;
 
-    /// <summary>What must not be.</summary>
+    /// <summary>The violations.</summary>
     internal List<string> Findings { get; } = [];
 
     internal void Add(string fault, string failure, Beats beats)

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Client.Tests.Leasing;
 
-/// <summary>What a holder knows of its lease by the clock alone.</summary>
+/// <summary>The client's local view of a lease's expiry.</summary>
 public sealed class LeaseTests
 {
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(10);
@@ -13,7 +13,7 @@ public sealed class LeaseTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public void It_is_counted_from_the_sending_of_the_request()
+    public void Lease_is_counted_from_when_the_request_was_sent()
     {
         long sentAt = _clock.GetTimestamp();
         _clock.Advance(TimeSpan.FromSeconds(3));
@@ -24,7 +24,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_holder_that_slept_notices_when_it_looks_though_no_timer_has_rung()
+    public void Expiry_is_detected_on_read_even_if_the_timer_has_not_fired()
     {
         using var lease = new Lease("id", _clock.GetTimestamp(), s_ttl, s_margin, _clock);
         Assert.True(lease.IsHeld);
@@ -36,7 +36,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void What_is_lost_stays_lost_whatever_a_late_answer_says()
+    public void Late_renewal_does_not_revive_a_lost_lease()
     {
         using var lease = new Lease("id", _clock.GetTimestamp(), s_ttl, s_margin, _clock);
         _clock.Advance(TimeSpan.FromSeconds(8));
@@ -49,7 +49,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void An_answer_that_was_overtaken_shortens_nothing()
+    public void Out_of_order_renewal_does_not_shorten_the_lease()
     {
         long first = _clock.GetTimestamp();
         using var lease = new Lease("id", first, s_ttl, s_margin, _clock);
@@ -62,7 +62,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Nothing_is_left_when_the_service_says_that_it_is_over()
+    public void Ended_lease_has_no_time_remaining()
     {
         using var lease = new Lease("id", _clock.GetTimestamp(), s_ttl, s_margin, _clock);
 
@@ -73,9 +73,10 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void The_clock_goes_on_while_the_machine_sleeps()
+    [Trait("Category", "Integration")]
+    public void Lease_clock_includes_time_spent_asleep()
     {
-        // Since the start of the machine, sleep included, as the system itself tells it.
+        // The kernel's uptime includes time spent asleep.
         double uptime = double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
 
         long now = LeaseClock.Instance.GetTimestamp();

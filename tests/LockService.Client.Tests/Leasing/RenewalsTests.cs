@@ -5,11 +5,11 @@ using Xunit;
 
 namespace LockService.Client.Tests.Leasing;
 
-/// <summary>When renewals are sent, whatever becomes of them.</summary>
+/// <summary>The scheduling of renewals.</summary>
 public sealed class RenewalsTests
 {
     [Fact]
-    public async Task A_request_that_hangs_does_not_hold_up_the_next_one()
+    public async Task Hung_renewal_does_not_delay_the_next_attempt()
     {
         var ttl = TimeSpan.FromSeconds(6);
         int requests = 0;
@@ -20,11 +20,11 @@ public sealed class RenewalsTests
 
         await Eventually.TrueAsync("the second request has renewed it", () => requests == 2 && lease.Remaining > ttl * 0.7);
 
-        async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, CancellationToken cancellation)
+        async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, CancellationToken cancellationToken)
         {
             if (Interlocked.Increment(ref requests) == 1)
             {
-                await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation);
+                await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
             }
 
             return ids.ToDictionary(id => id, _ => (TimeSpan?)ttl);

@@ -3,14 +3,17 @@ export no_proxy='*'
 net=127.$((RANDOM % 250 + 1)).$((RANDOM % 250))
 example 'Three instances by hand' | sed "s/net=127.0.1/net=$net/" > example.sh
 (($(wc -l < example.sh) <= 30))
-printf '#!/bin/sh\nexec dotnet "$SERVICE" "$@"\n' > lockservice
+cat > lockservice << 'END'
+#!/bin/sh
+exec dotnet "$SERVICE" "$@"
+END
 chmod +x lockservice
 
-# Java works less so, and asks no name server about these addresses.
-PATH=$PWD:$PATH JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djdk.net.hosts.file=/etc/hosts' bash example.sh
+# These options make the JVMs start faster and keep them from looking the addresses up in DNS.
+PATH=$PWD:$PATH JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djdk.net.hosts.file=/etc/hosts' dash example.sh
 
 for i in 1 2 3; do
-  counts $i "https://$net.$i:8443" --cacert tls.crt -H "Authorization: Bearer $(< admin.key)"
+  increments_to $i "https://$net.$i:8443" --cacert tls.crt -H "Authorization: Bearer $(< admin.key)"
   eventually prints unauthenticated curl -sS --cacert tls.crt "https://$net.$i:8443/v1/status"
   eventually grep -E 'Peer state changed: (leading|following) - broadcast' zk$i.log
   grep 'Creating TLS-only quorum server socket' zk$i.log

@@ -1,38 +1,43 @@
-# Read before each script of this folder. A script runs in an empty directory, and what it leaves running is killed.
+# Sourced before every script in this directory. A script runs in an empty directory, and processes that it leaves running are killed.
 set -Eeuo pipefail
 trap 'echo "Failed at line $LINENO of ${BASH_SOURCE[0]:-the script}: $BASH_COMMAND" >&2' ERR
-scripts=$(dirname "${BASH_SOURCE[0]}")
-repository=$(cd "$scripts/../../.." && pwd)
-PATH=$repository/artifacts/helm/bin:$repository/artifacts/deploy-tools/bin:$PATH:/usr/sbin
-version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props")
+SCRIPTS=$(dirname "${BASH_SOURCE[0]}")
+REPOSITORY=$(cd "$SCRIPTS/../../.." && pwd)
+PATH=$REPOSITORY/artifacts/helm/bin:$REPOSITORY/artifacts/actionlint/bin:$REPOSITORY/artifacts/deploy-tools/bin:$PATH:/usr/sbin
+VERSION=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$REPOSITORY/Directory.Build.props")
+export VERSION
 
-# eventually COMMAND...: repeats it until it succeeds, for five minutes at most.
+# eventually COMMAND...: retries the command until it succeeds, for at most five minutes.
 eventually() {
   local deadline=$((SECONDS + 300))
   until "$@"; do
-    ((SECONDS < deadline)) || { echo "Not in time: $*" >&2; return 1; }
+    ((SECONDS < deadline)) || { echo "Timed out: $*" >&2; return 1; }
     sleep 0.5
   done
 }
 
-# prints TEXT COMMAND...: the command succeeds, and prints the text.
+# prints TEXT COMMAND...: asserts that the command succeeds and that its output contains the text.
 prints() {
-  local said
-  said=$("${@:2}" 2>&1) && [[ $said == *"$1"* ]] || { echo "Expected '$1' of ${*:2}: $said" >&2; return 1; }
+  local output
+  output=$("${@:2}" 2>&1) && [[ $output == *"$1"* ]] && return
+  echo "Expected '$1' from ${*:2}: $output" >&2
+  return 1
 }
 
-# refuses TEXT COMMAND...: the command fails, and prints the text.
-refuses() {
-  local said
-  ! said=$("${@:2}" 2>&1) && [[ $said == *"$1"* ]] || { echo "Expected a failure with '$1' of ${*:2}: $said" >&2; return 1; }
+# fails_with TEXT COMMAND...: asserts that the command fails and that its output contains the text.
+fails_with() {
+  local output
+  ! output=$("${@:2}" 2>&1) && [[ $output == *"$1"* ]] && return
+  echo "Expected a failure with '$1' from ${*:2}: $output" >&2
+  return 1
 }
 
-# counts VALUE ADDRESS CURL-OPTION...: the service increments a counter to this value, with the retries of docs/errors.md.
-counts() {
+# increments_to VALUE URL CURL_OPTION...: increments a counter, retrying with an idempotency key, and expects the given value.
+increments_to() {
   eventually prints "\"value\":$1," curl -sS --max-time 60 -X POST "$2/v1/counters/visits/increment" -H "Idempotency-Key: visit-$1" "${@:3}"
 }
 
-# example HEADING: the first shell example under a heading of docs/deployment.md.
+# example HEADING: prints the first shell example under that heading in docs/operations/deployment.md.
 example() {
-  awk -v heading="## $1" '$0 == heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$repository/docs/deployment.md"
+  awk -v heading="## $1" '$0 == heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$REPOSITORY/docs/operations/deployment.md"
 }

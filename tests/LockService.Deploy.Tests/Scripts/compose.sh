@@ -1,4 +1,4 @@
-source "$scripts/containers.sh"
+source "$SCRIPTS/containers.sh"
 build_image --tag docker.io/library/lockservice
 export DOCKER_HOST=unix://$PWD/podman.sock
 podman system service --time=0 "$DOCKER_HOST" &
@@ -6,14 +6,23 @@ eventually test -S podman.sock
 while sleep 2; do
   podman ps --quiet | xargs -r -n 1 podman healthcheck run || true
 done &> /dev/null &
-# A slow machine may take longer to start than the file allows.
-sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$repository/deploy/compose.yaml" > compose.yaml
+# A loaded test machine can take longer to start than start_period allows.
+sed "s/:8080:/:$PORT:/; s/start_period: .*/start_period: 5m/" "$REPOSITORY/deploy/compose.yaml" > compose.yaml
 
 docker-compose up --detach --no-build --pull never
 eventually podman healthcheck run lockservice-lockservice-1
+
+# The five calls, as the README makes them: at localhost, without a key.
+api=localhost:$PORT/v1
+lease="{$(curl -fsS "$api/locks/report/acquire" --json '{"ttlMs":600000}' | grep -o '"leaseId":"[^"]*"')}"
+curl -fsS "$api/locks/report/renew" --json "$lease"
+curl -fsS "$api/locks/report/release" --json "$lease"
+prints '"value":1,' curl -fsS -X POST "$api/counters/orders/increment"
+curl -fsS "$api/queues/jobs/enqueue" --json '{"body":"hello"}'
+
 for i in 1 2 3; do
   docker-compose kill zookeeper$i
-  counts $i "http://127.0.0.1:$PORT"
+  increments_to $i "http://127.0.0.1:$PORT"
   docker-compose start zookeeper$i
   eventually podman healthcheck run lockservice-zookeeper$i-1
 done

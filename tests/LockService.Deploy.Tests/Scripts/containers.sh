@@ -1,11 +1,11 @@
-# Podman for root, with a storage of its own in artifacts/containers. No image is pulled: the base images are stand-ins of Debian's packages.
-engine=$repository/artifacts/containers
+# Sets up rootful Podman with its storage in artifacts/containers. No image is pulled: the base images are stand-ins built from Debian packages.
+engine=$REPOSITORY/artifacts/containers
 mkdir -p "$engine"
 export CONTAINERS_CONF=$engine/containers.conf CONTAINERS_STORAGE_CONF=$engine/storage.conf
-# Health checks would be timers of systemd, which may not run here. The tests ask for them instead.
+# Podman schedules health checks with systemd, which may not be running here. The tests run the checks explicitly.
 export DISABLE_HC_SYSTEMD=true
 
-# crun refuses machines that mix both versions of cgroups. Podman would ask for higher limits than a restricted root may set.
+# crun does not support hybrid cgroups v1 and v2. Podman's default ulimits are higher than a restricted root user may set.
 cat > "$CONTAINERS_CONF" << END
 [containers]
 default_ulimits = ["nofile=$(ulimit -Hn):$(ulimit -Hn)", "nproc=16384:16384"]
@@ -16,7 +16,7 @@ events_logger = "file"
 [network]
 network_config_dir = "$engine/networks"
 END
-# The path of runroot may have 50 characters.
+# The runroot path is limited to 50 characters.
 cat > "$CONTAINERS_STORAGE_CONF" << END
 [storage]
 driver = "overlay"
@@ -31,33 +31,38 @@ remove_containers() {
 remove_containers
 trap remove_containers EXIT
 
-# debian NAME VARIANT PACKAGES OPTION...: an image of packages from where this machine takes its own.
+# debian NAME VARIANT PACKAGES OPTION...: builds an image from the Debian archive that this machine uses.
 debian() {
   podman image exists "$1" && return
   local archive
+  # shellcheck disable=SC2016 # apt-get expands REPO_URI.
   archive=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/*$' | sed -n 1p)
-  mmdebstrap --quiet --variant="$2" --include="$3" "${@:4}" "$(. /etc/os-release && echo "$VERSION_CODENAME")" image.tar "$archive"
+  mmdebstrap --quiet --variant="$2" --include="$3" "${@:4}" "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" image.tar "$archive"
   podman import --quiet image.tar "$1"
 }
 
 # stand_in STAGE NAME
 stand_in() {
-  podman build --quiet --pull-never --network none --file "$scripts/stand-ins.Dockerfile" --target "$1" --tag "$2" context
+  podman build --quiet --pull-never --network none --file "$SCRIPTS/stand-ins.Dockerfile" --target "$1" --tag "$2" context
 }
 
 debian tests-debian minbase ca-certificates,curl,libicu72,systemd,tzdata,default-jre-headless,libzookeeper-java,libslf4j-java
+# shellcheck disable=SC2016 # The hook expands $1.
 debian tests-libraries extract libc6,libgcc-s1,libssl3,libstdc++6 --extract-hook='rm -rf "$1"/usr/share "$1"/usr/lib/*/gconv && mkdir -p -m 1777 "$1/tmp"'
-mkdir context
+dotnet_root=$(dirname "$(readlink -f "$(command -v dotnet)")")
+mkdir -p context/dotnet
+cp -r "$dotnet_root"/{dotnet,host,shared} context/dotnet
 echo app:x:1654:1654::/:/bin/false > context/passwd
-cp "$scripts/zookeeper-entrypoint.sh" "$repository"/artifacts/zookeeper/*.jar context
-stand_in sdk "$(grep -om 1 '[^ ]*/sdk:[^ ]*' "$repository/Dockerfile")"
-stand_in runtime-deps "$(grep -om 1 '[^ ]*/runtime-deps:[^ ]*' "$repository/Dockerfile")"
-stand_in zookeeper "$(grep -om 1 'zookeeper:[0-9.]\+' "$repository/deploy/compose.yaml")"
+cp "$SCRIPTS/zookeeper-entrypoint.sh" "$REPOSITORY"/artifacts/zookeeper/*.jar context
+stand_in sdk "$(grep -om 1 '[^ ]*/sdk:[^ ]*' "$REPOSITORY/Dockerfile")"
+base_image=$(grep -om 1 '[^ ]*/aspnet:[^ ]*' "$REPOSITORY/Dockerfile")
+stand_in aspnet "$base_image"
+stand_in zookeeper "$(grep -om 1 'zookeeper:[0-9.]\+' "$REPOSITORY/deploy/compose.yaml")"
 
-# build_image OPTION...: with this machine's SDK and settings for NuGet, which are mounted and so get into no image.
+# build_image OPTION...: builds the Dockerfile with this machine's SDK and NuGet settings. They are mounted, so they end up in no image.
 build_image() {
   podman build --pull-never --format docker --network host \
-    --volume "$(dirname "$(readlink -f "$(command -v dotnet)")"):/usr/share/dotnet:ro" \
+    --volume "$dotnet_root:/usr/share/dotnet:ro" \
     --volume /etc/ssl/certs/ca-certificates.crt:/etc/ssl/certs/ca-certificates.crt:ro \
-    --volume "$HOME/.nuget/NuGet:/root/.nuget/NuGet:ro" "$@" "$repository"
+    --volume "$HOME/.nuget/NuGet:/root/.nuget/NuGet:ro" "$@" "$REPOSITORY"
 }

@@ -1,1 +1,1 @@
-haproxy -c -f "$repository/deploy/haproxy.cfg"
+haproxy -c -f "$REPOSITORY/deploy/haproxy.cfg"

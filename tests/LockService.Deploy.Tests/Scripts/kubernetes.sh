@@ -1,4 +1,4 @@
-# An API server checks and stores what it is told. There are no nodes: Podman runs the containers, with what the server has stored for them.
+# A real API server validates and stores the manifests. There are no nodes, so Podman runs the containers from the stored specs.
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=tests -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt 2> /dev/null
 token=$(openssl rand -hex 16)
 echo "$token,tests,tests,system:masters" > tokens
@@ -15,7 +15,7 @@ kubectl config set-context tests --cluster tests --user tests --namespace lockse
 kubectl config use-context tests
 eventually kubectl get --raw /readyz
 
-# The kinds of the Prometheus Operator, without its schemas.
+# The Prometheus Operator's custom resources, without their schemas.
 for kind in ServiceMonitor PrometheusRule; do
   kubectl create -f - << END
 apiVersion: apiextensions.k8s.io/v1
@@ -32,16 +32,16 @@ done
 
 dotnet "$SERVICE" new-key admin > key
 sed -n '2s/\(.*\)\[\]}/{"principals":[\1["admin *"]}]}/p' key > principals.json
-ln -s "$repository/deploy" deploy
+ln -s "$REPOSITORY/deploy" deploy
 eval "$(example Kubernetes)"
 
-# A pod that the namespace would refuse is a warning.
-for values in "$scripts"/../Values/*.yaml; do
+# A violation of the namespace's pod security level is reported as a warning.
+for values in "$SCRIPTS"/../Values/*.yaml; do
   helm template other deploy/helm --values "$values" | kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f -
 done
-helm upgrade lockservice deploy/helm --values "$scripts/../Values/keys-and-tls.yaml"
+helm upgrade lockservice deploy/helm --values "$SCRIPTS/../Values/keys-and-tls.yaml"
 
-source "$scripts/containers.sh"
+source "$SCRIPTS/containers.sh"
 build_image --tag lockservice
 podman network create pods
 of() { kubectl get "$1" -o go-template="{{with index .spec.template.spec.containers 0}}$2{{end}}"; }
@@ -50,14 +50,14 @@ servers=statefulset/lockservice-zookeeper
 of $servers "$variables" > zookeeper.env
 of deployment/lockservice "$variables" > service.env
 for pod in lockservice-zookeeper-{0,1,2}; do
-  podman run -d --name $pod --hostname $pod --network pods --network-alias $pod.lockservice-zookeeper --user 1000 --cap-drop all --env-file zookeeper.env \
+  podman run -d --name "$pod" --hostname "$pod" --network pods --network-alias "$pod.lockservice-zookeeper" --user 1000 --cap-drop all --env-file zookeeper.env \
     --entrypoint bash "$(of $servers '{{.image}}')" -c "$(of $servers '{{index .command 2}}')"
 done
 for pod in lockservice-zookeeper-{0,1,2}; do
-  eventually podman exec $pod bash -c "$(of $servers '{{index .readinessProbe.exec.command 2}}')"
+  eventually podman exec "$pod" bash -c "$(of $servers '{{index .readinessProbe.exec.command 2}}')"
 done
 
 install -D -m 644 -t secrets/principals principals.json
 install -D -m 644 -t secrets/tls tls.crt tls.key
 podman run -d --name service --network pods -p 127.0.0.1::8080 --read-only --cap-drop all --env-file service.env -v "$PWD/secrets:/secrets:ro" lockservice
-counts 1 "https://$(podman port service 8080)" --cacert tls.crt -H "Authorization: Bearer $(head -n 1 key)"
+increments_to 1 "https://$(podman port service 8080)" --cacert tls.crt -H "Authorization: Bearer $(head -n 1 key)"

@@ -1,2 +1,2 @@
-"$repository/deploy/site/build.sh"
-grep -F 'id="lockservicedown"' "$repository/artifacts/site/troubleshooting/index.html"
+"$REPOSITORY/deploy/site/build.sh"
+grep -F 'id="lockservicedown"' "$REPOSITORY/artifacts/site/troubleshooting/index.html"

@@ -1,11 +1,12 @@
-# What the project relies on in the images that it names. containers.sh gives these their names.
+# Stand-ins for the base images, with only the features that the project relies on. containers.sh tags them with the real names.
 FROM tests-debian AS sdk
 ENV PATH=/usr/share/dotnet:/usr/bin:/bin DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
-# The libraries that .NET needs, and a user. No shell, neither ICU nor time zones.
-FROM tests-libraries AS runtime-deps
+# The ASP.NET Core runtime, the libraries that it needs, and a user. No shell, no ICU and no time zone database.
+FROM tests-libraries AS aspnet
 COPY passwd /etc/
-ENV APP_UID=1654 ASPNETCORE_HTTP_PORTS=8080 DOTNET_RUNNING_IN_CONTAINER=true DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=true
+COPY dotnet /usr/share/dotnet
+ENV PATH=/usr/share/dotnet APP_UID=1654 ASPNETCORE_HTTP_PORTS=8080 DOTNET_RUNNING_IN_CONTAINER=true DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=true
 USER 1654
 
 FROM tests-debian AS zookeeper

@@ -1,6 +1,6 @@
-# systemd looks whether the program is there. debian.sh verifies the unit as it is installed.
-sed 's|^ExecStart=.*|ExecStart=/bin/true|' "$repository/deploy/lockservice.service" > lockservice.service
-# With this option a line that systemd would ignore is an error.
+# systemd checks that the executable exists. debian.sh verifies the unmodified unit after installing the package.
+sed 's|^ExecStart=.*|ExecStart=/bin/true|' "$REPOSITORY/deploy/lockservice.service" > lockservice.service
+# With this option, a line that systemd would ignore is an error.
 systemd-analyze verify --recursive-errors=no ./lockservice.service
-# An exposure of 2.0 at most, of 10.
+# The exposure score must be at most 2.0 out of 10.
 systemd-analyze security --offline=true --threshold=20 ./lockservice.service

@@ -4,20 +4,23 @@ using LockService.ZooKeeper;
 namespace LockService.FaultTests.Clusters;
 
 /// <summary>
-/// Three ZooKeeper servers and three instances of the service, with links between all of them and in front of each instance. Or no servers: then the first instance has
-/// the embedded store, and the others are its clients.
+/// The system under test: three ZooKeeper servers and three instances of the service, with a fault-injecting <see cref="Link"/> on every
+/// network path. In embedded mode there is no ensemble: the first instance hosts the store, and the others connect to it.
 /// </summary>
 internal sealed class FaultCluster : IAsyncDisposable
 {
     internal const int Size = 3;
 
     /// <summary>
-    /// So many transactions before the low half of the zxid is used up, and the leader must be elected anew: few enough for a nemesis to bring that
-    /// about. The clients of a run need less than a minute for them.
+    /// Every epoch starts this many transactions before the 32-bit zxid counter overflows, which forces a leader election. A nemesis can
+    /// then cause a roll-over within seconds, and the workloads do so within a minute.
     /// </summary>
     private const long BeforeRollOver = 30_000;
 
-    /// <summary>Followers connect to a server that they have elected before it listens; that they were reset they would take for its end.</summary>
+    /// <summary>
+    /// Followers connect to a newly elected leader before it listens. The links wait this long for it, because a reset would make the
+    /// followers think that it has died.
+    /// </summary>
     private static readonly TimeSpan s_untilLeading = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<(int From, int To), List<Link>> _between = [];
@@ -32,12 +35,12 @@ internal sealed class FaultCluster : IAsyncDisposable
         Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, _ports) { Embedded = i == 0 ? store : [] })];
     }
 
-    private FaultCluster(ZooKeeperEnsemble zooKeeper, Dictionary<(int, int), List<Link>> between, string assembly)
+    private FaultCluster(ZooKeeperEnsemble zooKeeper, Dictionary<(int, int), List<Link>> between, string assembly, int sessionTimeoutMs)
     {
         Ensemble = zooKeeper;
         _ports = [.. zooKeeper.Servers.Select(server => server.Port)];
         _between = between;
-        Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, _ports))];
+        Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, _ports) { SessionTimeoutMs = sessionTimeoutMs })];
         for (int i = 0; i < Size; i++)
         {
             Link[] links = [.. Instances.Select(instance => instance.ToZooKeeper[i])];
@@ -45,22 +48,29 @@ internal sealed class FaultCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Null with the embedded store.</summary>
+    /// <summary>The ensemble, or null in embedded mode.</summary>
     internal ZooKeeperEnsemble? Ensemble { get; }
 
-    /// <summary>For what cannot be done without servers.</summary>
+    /// <summary>The ensemble, for faults that require one. Throws in embedded mode.</summary>
     internal ZooKeeperEnsemble ZooKeeper => Ensemble ?? throw new InvalidOperationException("This cluster has the embedded store.");
 
     internal IReadOnlyList<Instance> Instances { get; }
 
-    /// <summary>All links there are.</summary>
+    /// <summary>All links of the cluster.</summary>
     internal IEnumerable<Link> Links =>
         [.. _between.Values.SelectMany(links => links), .. Instances.SelectMany(i => i.ToZooKeeper), .. Instances.Select(i => i.Front)];
 
-    /// <summary>Starts everything and waits until it is ready.</summary>
+    /// <summary>Starts the cluster and waits until all instances are ready.</summary>
     /// <param name="assembly">The service's assembly.</param>
-    /// <param name="beginsCalm">Whether no zxid rolls over before servers were started again. Default: one may.</param>
-    internal static async Task<FaultCluster> StartAsync(string assembly, bool beginsCalm = false)
+    /// <param name="beginsCalm">
+    /// If true, the servers start with a normal zxid, and move close to the roll-over only after their first restart.
+    /// </param>
+    /// <param name="sessionTimeoutMs">The ZooKeeper session timeout of the instances.</param>
+    internal static async Task<FaultCluster> StartAsync(
+        string assembly,
+        bool beginsCalm = false,
+        int sessionTimeoutMs = Instance.ShortSessionTimeoutMs
+    )
     {
         var between = new Dictionary<(int, int), List<Link>>();
         int Route(int from, int to, int port)
@@ -79,10 +89,10 @@ internal sealed class FaultCluster : IAsyncDisposable
             Config = new Dictionary<string, string> { ["snapCount"] = "10000000" },
             SystemProperties = new Dictionary<string, string>
             {
-                // Fsync must happen to be slow or to fail.
+                // Enable fsync, so that the disk faults can slow it down.
                 ["zookeeper.forceSync"] = "yes",
                 ["znode.container.checkIntervalMs"] = "5000",
-                // A server may be killed before it has written its first snapshot. Its log is taken for the rest of lost ones otherwise.
+                // A server may be killed before its first snapshot. Without this setting it would not start from a log alone.
                 ["zookeeper.snapshot.trust.empty"] = "true",
             },
         };
@@ -92,7 +102,7 @@ internal sealed class FaultCluster : IAsyncDisposable
             server.Options = NearRollOver(server.Options);
         }
 
-        return await StartAsync(new FaultCluster(ensemble, between, assembly));
+        return await StartAsync(new FaultCluster(ensemble, between, assembly, sessionTimeoutMs));
 
         static ZooKeeperServerOptions NearRollOver(ZooKeeperServerOptions options) =>
             options with
@@ -104,7 +114,7 @@ internal sealed class FaultCluster : IAsyncDisposable
             };
     }
 
-    /// <summary>The same with the embedded store.</summary>
+    /// <summary>Starts a cluster in embedded mode and waits until all instances are ready.</summary>
     internal static Task<FaultCluster> StartEmbeddedAsync(string assembly) => StartAsync(new FaultCluster(assembly));
 
     private static async Task<FaultCluster> StartAsync(FaultCluster cluster)
@@ -122,10 +132,10 @@ internal sealed class FaultCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>From one ZooKeeper server to another: what a follower sends to its leader and hears from it, and votes.</summary>
+    /// <summary>The links for the connections that one ZooKeeper server opens to another: replication and leader election.</summary>
     internal IReadOnlyList<Link> Between(int from, int to) => _between[(from, to)];
 
-    /// <summary>A client of ZooKeeper past all links; of all servers unless some are given.</summary>
+    /// <summary>Creates a ZooKeeper client that bypasses the links. It connects to the given servers, or by default to any.</summary>
     internal ZooKeeperClient Client(params ZooKeeperServer[] servers) =>
         new(
             new ZooKeeperOptions

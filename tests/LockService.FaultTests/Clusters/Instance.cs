@@ -3,19 +3,20 @@ using LockService.Testing;
 namespace LockService.FaultTests.Clusters;
 
 /// <summary>
-/// A process of the service, with a link to each ZooKeeper server, and one from its clients. It keeps its place and its links when the process is
-/// ended and started again.
+/// One instance of the service, with a link to each ZooKeeper server and a link from its clients. The links and their ports stay the same
+/// when the process is restarted.
 /// </summary>
 internal sealed class Instance : IAsyncDisposable
 {
-    private static readonly string[] s_settings = ["--LockService:SessionTimeoutMs=4000", "--LockService:DrainDelayMs=0"];
+    /// <summary>Short enough for a fault of a few seconds to expire the session.</summary>
+    internal const int ShortSessionTimeoutMs = 4_000;
 
     private readonly string _assembly;
     private ServiceProcess? _process;
 
-    /// <param name="number">From 0.</param>
+    /// <param name="number">The instance's zero-based index.</param>
     /// <param name="assembly">The service's assembly.</param>
-    /// <param name="servers">ZooKeeper's ports.</param>
+    /// <param name="servers">The ZooKeeper servers' client ports.</param>
     internal Instance(int number, string assembly, IEnumerable<int> servers)
     {
         Number = number;
@@ -30,42 +31,46 @@ internal sealed class Instance : IAsyncDisposable
 
     internal int Number { get; }
 
-    /// <summary>The settings of its embedded store; none if it is a client of another one.</summary>
+    /// <summary>The command-line settings of its embedded store. Empty if it does not host the store.</summary>
     internal string[] Embedded { get; init; } = [];
 
-    /// <summary>From clients to this instance.</summary>
+    /// <summary>The ZooKeeper session timeout that the process requests from its next start on.</summary>
+    internal int SessionTimeoutMs { get; set; } = ShortSessionTimeoutMs;
+
+    /// <summary>The link from clients to this instance.</summary>
     internal Link Front { get; }
 
-    /// <summary>From this instance to ZooKeeper's servers, in their order.</summary>
+    /// <summary>The links from this instance to the ZooKeeper servers, in server order.</summary>
     internal IReadOnlyList<Link> ToZooKeeper { get; }
 
-    /// <summary>A client through <see cref="Front"/>, whichever process is there. It gives up after a minute.</summary>
+    /// <summary>An HTTP client that connects through <see cref="Front"/>, with a timeout of one minute.</summary>
     internal HttpClient Http { get; }
 
-    /// <summary>The same, but all its requests share a socket.</summary>
+    /// <summary>Like <see cref="Http"/>, but sends all requests over one WebSocket.</summary>
     internal HttpClient HttpOverSocket { get; }
 
-    /// <summary>The socket that they share.</summary>
+    /// <summary>The handler behind <see cref="HttpOverSocket"/>.</summary>
     internal SocketHandler Socket { get; }
 
-    /// <summary>The process; null while there is none.</summary>
+    /// <summary>The current process, or null while the instance is down.</summary>
     internal ServiceProcess? Process => Volatile.Read(ref _process);
 
-    /// <summary>Starts the process and waits until it answers; not until it is ready.</summary>
-    /// <param name="environment">Variables of its environment. Default: those of this process.</param>
+    /// <summary>Starts the process and waits until it responds. It may not be ready yet.</summary>
+    /// <param name="environment">Additional environment variables, as <c>NAME=value</c>.</param>
     internal async Task StartAsync(IEnumerable<string>? environment = null)
     {
         string servers = Embedded.Length > 0 ? "" : string.Join(',', ToZooKeeper.Select(link => $"127.0.0.1:{link.Port}"));
-        ServiceProcess process = await ServiceProcess.StartAsync(_assembly, servers, environment ?? [], [.. s_settings, .. Embedded]);
+        string[] settings = [$"--LockService:SessionTimeoutMs={SessionTimeoutMs}", "--LockService:DrainDelayMs=0", .. Embedded];
+        ServiceProcess process = await ServiceProcess.StartAsync(_assembly, servers, environment ?? [], settings);
         Front.Retarget(process.Address.Port);
         Front.Open();
         Volatile.Write(ref _process, process);
     }
 
-    /// <summary>How often it was killed.</summary>
+    /// <summary>The number of times that the process was killed.</summary>
     internal int Kills { get; private set; }
 
-    /// <summary>Ends the process like a crash would.</summary>
+    /// <summary>Kills the process with SIGKILL.</summary>
     internal Task KillAsync() =>
         EndAsync(process =>
         {
@@ -73,7 +78,7 @@ internal sealed class Instance : IAsyncDisposable
             return process.KillAsync();
         });
 
-    /// <summary>Asks the process to shut down, and waits until it has.</summary>
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
     internal Task ShutDownAsync() =>
         EndAsync(async process =>
         {

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.FaultTests.Controls;
 
-/// <summary>The README's catalogue of faults: that nothing is missing in it, and nothing in it is missing here.</summary>
+/// <summary>Checks that the README's fault catalogue is complete, and that every test and nemesis it names exists.</summary>
 public sealed partial class CatalogueTests
 {
     private static readonly string s_readme = File.ReadAllText(Repository.File("tests/LockService.FaultTests/README.md"));
@@ -20,14 +20,14 @@ public sealed partial class CatalogueTests
     [InlineData('C', 18)]
     [InlineData('B', 16)]
     [InlineData('X', 14)]
-    public void Every_fault_has_a_row_and_a_mark(char kind, int count) =>
+    public void Catalogue_has_a_row_with_a_coverage_mark_for_every_fault_id(char kind, int count) =>
         Assert.Equal(
             Enumerable.Range(1, count).Select(number => $"{kind}{number}"),
             Row().Matches(s_readme).Select(row => row.Groups["id"].Value).Where(id => id[0] == kind)
         );
 
     [Fact]
-    public void Every_test_and_nemesis_that_is_named_exists()
+    public void Every_test_and_nemesis_named_in_the_README_exists()
     {
         (string Type, string Member)[] named =
         [
@@ -43,7 +43,7 @@ public sealed partial class CatalogueTests
         );
     }
 
-    /// <summary>A line of a table: "| Z1 | what is injected | yes, partly or no | why |".</summary>
+    /// <summary>Matches a catalogue row: "| Z1 | fault | yes, partly or no | details |".</summary>
     [GeneratedRegex(@"^\| (?<id>[A-Z]\d+) \| [^|]+ \| (yes|partly|no) \| ", RegexOptions.Multiline)]
     private static partial Regex Row();
 

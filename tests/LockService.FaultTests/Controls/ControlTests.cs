@@ -7,27 +7,32 @@ using Xunit.Abstractions;
 namespace LockService.FaultTests.Controls;
 
 /// <summary>
-/// The controls of the suite: what it finds when the service is not what it should be. One mutant is always tried. <c>LOCKSERVICE_FAULT_CONTROLS</c> asks for
-/// others, with 1 for all of them, or with the names of some.
+/// Checks that the fault suite detects a service from which a guard was removed. One mutant is run unless <c>LOCKSERVICE_FAULT_CONTROLS</c>
+/// is set to 1 for all mutants, or to a comma-separated list of names.
 /// </summary>
 public sealed class ControlTests(ITestOutputHelper output)
 {
     private const int Seed = 1;
 
-    /// <summary>Each of its grants is wrong, so that it is found at once.</summary>
+    /// <summary>The default mutant. Every one of its grants is wrong, so it is detected immediately.</summary>
     private const string Usual = "token-of-the-change-before";
 
-    /// <summary>How long faults strike, in the first run and in others as long as nothing is found.</summary>
+    /// <summary>The fault durations to try in turn, until the mutant is detected.</summary>
     private static readonly TimeSpan[] s_durations = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(120)];
 
     [Fact]
-    public async Task The_suite_finds_every_guard_that_is_missing()
+    public void Every_mutant_still_matches_the_sources()
     {
         Assert.All(Mutants.All, mutant => Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value)));
         Assert.Distinct(Mutants.All.Select(mutant => mutant.Name));
+    }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Fault_suite_detects_every_selected_mutant()
+    {
         var missed = new List<string>();
-        using var build = new MutantBuild();
+        using var build = new MutantBuild(ServiceProcess.BuiltAssembly);
         foreach (Mutant mutant in Wanted())
         {
             string assembly = await build.BuildAsync(mutant);
@@ -83,7 +88,7 @@ public sealed class ControlTests(ITestOutputHelper output)
         );
         string[] unknown = [.. asked.Except(Mutants.All.Select(mutant => mutant.Name)).Except(["1"])];
         return unknown.Length > 0
-            ? throw new InvalidOperationException($"There are no mutants {string.Join(", ", unknown)}.")
+            ? throw new InvalidOperationException($"Unknown mutants: {string.Join(", ", unknown)}.")
             : Mutants.All.Where(mutant => asked.Contains("1") || asked.Contains(mutant.Name));
     }
 

@@ -1,35 +1,37 @@
+using System.Text.RegularExpressions;
 using LockService.FaultTests.Nemeses;
 
 namespace LockService.FaultTests.Controls;
 
 /// <summary>
-/// The service with one of its guards removed on purpose. A suite that finds nothing wrong with it has not looked there, whatever it says about
-/// the real one. The product has no switches for this: a mutant is a change of its sources, made in a copy.
+/// A build of the service with one safeguard (guard) deliberately removed. If the suite does not detect it, the suite proves nothing about
+/// that guard. A mutant is a set of text edits to a copy of the sources, so the product needs no test switches.
 /// </summary>
 internal sealed record Mutant
 {
-    /// <summary>How to ask for it, and what its folder is called: "marker-without-version".</summary>
+    /// <summary>The name by which the mutant is selected, such as "marker-without-version".</summary>
     internal required string Name { get; init; }
 
-    /// <summary>What the product does, and this one does not.</summary>
+    /// <summary>Describes the guard that the mutant removes.</summary>
     internal required string Guard { get; init; }
 
-    /// <summary>What makes the difference.</summary>
+    /// <summary>The source edits that remove the guard.</summary>
     internal required IReadOnlyList<Edit> Edits { get; init; }
 
-    /// <summary>The checker that must find it, or how the names of those begin of which one must; others may as well.</summary>
+    /// <summary>The name, or name prefix, of the checker that must report a violation. Other checkers may report violations too.</summary>
     internal required string Checker { get; init; }
 
     /// <summary>
-    /// Faults that provoke what the guard is there for, each with its weight. Default: freezes of about a lease, for guards that are needed all the time.
+    /// The weighted faults that make the guard necessary. Default: brief instance freezes, which suffice for guards that matter even
+    /// without faults.
     /// </summary>
     internal IReadOnlyList<(INemesis Nemesis, int Weight)> Nemeses { get; init; } = [(InstanceNemeses.FreezeBriefly, 1)];
 
-    /// <summary>Makes the changes in memory.</summary>
-    /// <param name="read">The text of a file, by its path in the repository.</param>
-    /// <returns>The changed texts, by path.</returns>
+    /// <summary>Applies the edits in memory.</summary>
+    /// <param name="read">Returns a file's text, given its path in the repository.</param>
+    /// <returns>The edited texts, by path.</returns>
     /// <exception cref="InvalidOperationException">
-    /// A text to be replaced is not there exactly once: the product has changed, and the mutant has to follow.
+    /// The original text of an edit does not occur exactly once. The product has changed, and the mutant must be updated.
     /// </exception>
     internal IReadOnlyDictionary<string, string> Apply(Func<string, string> read)
     {
@@ -37,15 +39,16 @@ internal sealed record Mutant
         foreach (Edit edit in Edits)
         {
             string text = changed.TryGetValue(edit.File, out string? known) ? known : read(edit.File);
-            int found = text.Split(edit.Original).Length - 1;
+            Regex original = edit.Pattern();
+            int found = original.Count(text);
             if (found != 1)
             {
                 throw new InvalidOperationException(
-                    $"Mutant {Name}: its text is {found} times in {edit.File}, and not once:\n{edit.Original}"
+                    $"Mutant {Name}: expected this text once in {edit.File}, but found it {found} times:\n{edit.Original}"
                 );
             }
 
-            changed[edit.File] = text.Replace(edit.Original, edit.Replacement, StringComparison.Ordinal);
+            changed[edit.File] = original.Replace(text, _ => edit.Replacement);
         }
 
         return changed;
@@ -53,7 +56,11 @@ internal sealed record Mutant
 }
 
 /// <summary>A replacement in one source file.</summary>
-/// <param name="File">Its path in the repository.</param>
-/// <param name="Original">The text that goes; it must be there exactly once.</param>
-/// <param name="Replacement">What comes instead.</param>
-internal readonly record struct Edit(string File, string Original, string Replacement);
+/// <param name="File">The file's path in the repository.</param>
+/// <param name="Original">The text to replace. It must occur exactly once; white space is ignored.</param>
+/// <param name="Replacement">The replacement text.</param>
+internal readonly record struct Edit(string File, string Original, string Replacement)
+{
+    /// <summary>Matches <see cref="Original"/> however the formatter has broken its lines.</summary>
+    internal Regex Pattern() => new(string.Join(@"\s*", Regex.Matches(Original, @"\w+|\S").Select(token => Regex.Escape(token.Value))));
+}

@@ -4,62 +4,63 @@ using LockService.Testing;
 namespace LockService.FaultTests.Controls;
 
 /// <summary>
-/// Builds mutants, one after the other, in one copy of the sources, away from the repository and its artifacts: the service as one
-/// assembly, as <c>deploy/run.sh</c> does. Copy and mutants go with the instance.
+/// Builds mutants one at a time in a temporary copy of the sources. Every mutant edits <c>LockService.Recipes</c>, so only that project is
+/// compiled. Its assembly then replaces the original in a copy of a program that is already built. Disposal deletes both copies.
 /// </summary>
 internal sealed class MutantBuild : IDisposable
 {
-    /// <summary>What a build of the service needs beside its sources.</summary>
-    private static readonly string[] s_settings =
-    [
-        "Directory.Build.props",
-        "Directory.Packages.props",
-        "global.json",
-        ".editorconfig",
-        "BannedSymbols.txt",
-        "docs/troubleshooting.md",
-    ];
+    private const string Project = "src/LockService.Recipes";
+    private const string Assembly = "LockService.Recipes.dll";
 
     private readonly DirectoryInfo _copy = Directory.CreateTempSubdirectory("lockservice-mutants-");
-    private readonly string _project;
+    private readonly string _program;
 
-    /// <param name="project">What to build.</param>
-    internal MutantBuild(string project = "src/LockService.Api")
+    /// <param name="program">The path of the main assembly of the program that is to run with the mutants.</param>
+    internal MutantBuild(string program)
     {
-        _project = project;
-        foreach (
-            string file in Directory
-                .EnumerateFiles(Repository.File("src"), "*", SearchOption.AllDirectories)
-                .Concat(s_settings.Select(Repository.File))
-        )
-        {
-            string copy = Inside(Path.GetRelativePath(Repository.Root, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
+        _program = Inside($"program/{Path.GetFileName(program)}");
+        Copy(Path.GetDirectoryName(program)!, Inside("program"), SearchOption.AllDirectories);
+        Copy(Repository.File("src"), Inside("src"), SearchOption.AllDirectories);
+        // The build settings, such as Directory.Build.props and global.json.
+        Copy(Repository.Root, _copy.FullName, SearchOption.TopDirectoryOnly);
     }
 
-    /// <summary>Changes the sources, builds, and changes them back.</summary>
-    /// <returns>The mutant's assembly.</returns>
-    /// <exception cref="InvalidOperationException">The mutant cannot be applied any more, or does not compile.</exception>
+    /// <summary>Applies the mutant's edits, compiles them into the copy of the program, and reverts the edits.</summary>
+    /// <returns>The path of the copied program's main assembly. The next call replaces its mutant.</returns>
+    /// <exception cref="InvalidOperationException">The mutant no longer matches the sources, or does not compile.</exception>
     internal async Task<string> BuildAsync(Mutant mutant)
     {
-        string output = Inside($"out/{mutant.Name}");
         IReadOnlyDictionary<string, string> changed = mutant.Apply(path => File.ReadAllText(Inside(path)));
+        if (changed.Keys.FirstOrDefault(path => !path.StartsWith($"{Project}/", StringComparison.Ordinal)) is { } outside)
+        {
+            throw new InvalidOperationException($"Mutant {mutant.Name} edits {outside}, but only {Project} is compiled for mutants.");
+        }
+
         try
         {
             await WriteAsync(changed.Keys, path => changed[path]);
-            await CompileAsync(mutant, output);
+            await CompileAsync(mutant);
         }
         finally
         {
             await WriteAsync(changed.Keys, path => File.ReadAllText(Repository.File(path)));
         }
 
-        return Path.Combine(output, $"{Path.GetFileName(_project)}.dll");
+        File.Copy(Inside($"out/{Assembly}"), Inside($"program/{Assembly}"), overwrite: true);
+        return _program;
     }
 
     public void Dispose() => _copy.Delete(recursive: true);
+
+    private static void Copy(string from, string to, SearchOption depth)
+    {
+        foreach (string file in Directory.EnumerateFiles(from, "*", depth).Where(file => Path.GetFileName(file) != ".git"))
+        {
+            string copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
 
     private async Task WriteAsync(IEnumerable<string> paths, Func<string, string> text)
     {
@@ -69,25 +70,24 @@ internal sealed class MutantBuild : IDisposable
         }
     }
 
-    /// <summary>A mutant need not meet the rules of style: no analyzer looks at it. No server of the compiler stays behind.</summary>
-    private async Task CompileAsync(Mutant mutant, string output)
+    /// <summary>Analyzers are off because a mutant need not follow the style rules. A reused MSBuild node would keep the output pipe open.</summary>
+    private async Task CompileAsync(Mutant mutant)
     {
         string[] arguments =
         [
             "build",
-            Inside(_project),
-            "-c",
+            Inside(Project),
+            "--configuration",
             "Release",
-            "-o",
-            output,
+            "--output",
+            Inside("out"),
             "--nologo",
-            "-v",
+            "--verbosity",
             "quiet",
             "-nodeReuse:false",
             "-p:RunAnalyzers=false",
             "-p:TreatWarningsAsErrors=false",
-            "-p:UseSharedCompilation=false",
-            "-p:OneAssembly=true",
+            "-p:GenerateDocumentationFile=false",
         ];
         using Process process = Process.Start(
             new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, WorkingDirectory = _copy.FullName }

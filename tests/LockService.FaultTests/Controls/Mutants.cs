@@ -2,66 +2,70 @@ using LockService.FaultTests.Nemeses;
 
 namespace LockService.FaultTests.Controls;
 
-/// <summary>The guards that the controls remove, one at a time.</summary>
+/// <summary>The mutants of the fault suite. Each removes one safeguard.</summary>
 internal static class Mutants
 {
     private const string Recipes = "src/LockService.Recipes/";
-    private const string LeaseNodes = Recipes + "Leases/LeaseNodes.cs";
-    private const string LeaseQueue = Recipes + "Leases/LeaseQueue.cs";
-    private const string LeaseCalls = Recipes + "Queues/Deliveries/LeaseCalls.cs";
+    private const string LeaseNodes = Recipes + "Leases/Persistence/LeaseNodes.cs";
+    private const string LeaseQueue = Recipes + "Leases/Model/LeaseQueue.cs";
+    private const string LeaseOperations = Recipes + "Queues/Deliveries/LeaseOperations.cs";
 
-    /// <summary>Of locks.</summary>
+    /// <summary>Safeguards of locks.</summary>
     private static readonly Mutant[] s_locks =
     [
         new()
         {
             Name = "queue-without-version",
-            Guard = "A queue is written on the version on which its change was decided.",
+            Guard = "A lock's znode is written only if it still has the version that the decision was based on.",
             Checker = "log",
             Edits =
             [
-                new(Recipes + "Engine/DocumentKind.cs", "unit.SetData(path, Write(after), version)", "unit.Touch(path, Write(after))"),
+                new(
+                    Recipes + "Engine/Documents/DocumentKind.cs",
+                    "write.SetData(path, Write(after), version)",
+                    "write.Touch(path, Write(after))"
+                ),
             ],
         },
         new()
         {
             Name = "queue-of-an-earlier-life",
-            Guard = "A change of a queue needs a lease that the queue names: one that was removed and made again has the same versions.",
+            Guard = "A write requires a child from the state that it read, because a re-created znode repeats its versions (ABA).",
             Checker = "log",
             Edits = [new(LeaseNodes, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
         },
         new()
         {
             Name = "granted-beside-readers",
-            Guard = "An exclusive lock is granted only if nobody has it: a reader that leaves may not be the last one.",
+            Guard = "An exclusive lease is granted only when no holder remains, including shared holders.",
             Checker = "exclusion",
             Edits = [new(LeaseQueue, ": holders.Count == 0;", ": holders.TrueForAll(one => one.Mode == LockMode.Shared);")],
         },
         new()
         {
             Name = "readers-overtake-writers",
-            Guard = "Whoever comes after one who has to wait has to wait, too.",
+            Guard = "A request waits behind every earlier waiter, even if it is compatible with the current holders.",
             Checker = "fifo",
             Edits = OvertakenIf("waiter.Lease.Mode == LockMode.Exclusive"),
         },
         new()
         {
             Name = "lease-that-others-cannot-renew",
-            Guard = "A lease that was renewed through another instance is timed from when that is seen.",
+            Guard = "An instance restarts a lease's TTL when it sees that another instance has renewed the lease.",
             Checker = "leases",
             Edits =
             [
                 new(
-                    Recipes + "Leases/TimedLeases.cs",
-                    "(lease.Version, lease.Ttl, lease.Since, lease.Content, lease.Left) = (version, ttl, lease.SeenAt, null, null);",
-                    "(lease.Version, lease.Ttl, lease.Content, lease.Left) = (version, ttl, null, null);"
+                    Recipes + "Leases/Tracking/LeaseTable.cs",
+                    "RestartCountdown(lease, node.Stat.Version, ttl, content: null, node.Stat.ModifiedAt);",
+                    "(lease.Version, lease.Ttl, lease.Content, lease.Left) = (node.Stat.Version, ttl, null, null);"
                 ),
             ],
         },
         new()
         {
             Name = "token-of-the-change-before",
-            Guard = "The fencing token is the transaction of the grant.",
+            Guard = "The fencing token is the zxid of the granting transaction.",
             Checker = "log",
             Edits =
             [
@@ -75,80 +79,84 @@ internal static class Mutants
         new()
         {
             Name = "waiter-that-stays",
-            Guard = "Every way out of a wait leaves the queue.",
+            Guard = "A waiter is removed from the queue however its wait ends.",
             Checker = "convergence",
             Edits =
             [
                 new(
-                    Recipes + "Leases/Acquisition.cs",
-                    "services.Calls.Run(() => LeaveAsync(caller, mayReturn: ",
-                    "services.Callers.Remove(caller); _ = new Func<Task>(() => LeaveAsync(caller, mayReturn: "
+                    Recipes + "Leases/Waiting/Acquisition.cs",
+                    "cleanups.Run(CleanUpAsync, onAbandoned: () => localWaiters.Remove(_waiter));",
+                    "localWaiters.Remove(_waiter); _ = new Func<Task>(CleanUpAsync);"
                 ),
             ],
         },
         new()
         {
             Name = "granted-to-the-dead",
-            Guard = "A lease is granted to a waiter of another instance on condition that the instance lives.",
+            Guard = "A lease is granted to another instance's waiter only if that instance is still alive.",
             Checker = "leases",
             Nemeses = [(InstanceNemeses.Kill, 1)],
-            Edits = [new(LeaseNodes, "_ = isGranted ? unit", "_ = !isGranted ? unit")],
+            Edits = [new(LeaseNodes, "if (isGranted)", "if (!isGranted)")],
         },
         new()
         {
             Name = "open-as-soon-as-released",
-            Guard = "A lock with a minimum hold stays closed until that is over, although it was released.",
+            Guard = "A released lock stays unavailable until its minimum hold time has elapsed.",
             Checker = "jobs",
             Edits =
             [
-                new(Recipes + "Leases/LeaseServices.cs", "return age < holder.MinHoldMs ? ending with", "return age < 0 ? ending with"),
+                new(
+                    Recipes + "Leases/Termination/LeaseTerminator.cs",
+                    "return age < holder.MinHoldMs ? ending with",
+                    "return age < 0 ? ending with"
+                ),
             ],
         },
     ];
 
-    /// <summary>Of what all changes share.</summary>
+    /// <summary>Safeguards of the shared write path.</summary>
     private static readonly Mutant[] s_changes =
     [
         new()
         {
             Name = "marker-without-version",
-            Guard = "A batch whose outcome is not known is sent again on the version of the marker that it was first sent on.",
+            Guard = "A batch with an unknown outcome is resent with the same expected version of the sequence znode.",
             Checker = "leases",
             Nemeses = [(LinkNemeses.DropRepliesOfServers, 3), (ServerNemeses.KillFollower, 1)],
             Edits =
             [
                 new(
                     Recipes + "Store/Commit/Batch.cs",
-                    "Transaction.SetData(marker, data, expectedVersion);",
-                    "Transaction.SetData(marker, data, -1);"
+                    "Transaction.SetData(sequence, data, expectedVersion);",
+                    "Transaction.SetData(sequence, data, -1);"
                 ),
             ],
         },
         new()
         {
             Name = "unknown-told-as-undone",
-            Guard = "What was sent and not settled by its deadline is answered as unknown, 504, and not as undone, 503.",
+            Guard = "A write that was sent and is unresolved at its deadline returns 504 (unknown), not 503 (not applied).",
             Checker = "counters",
             Nemeses = [(LinkNemeses.BlackHoleFromServers, 1)],
             Edits =
             [
                 new(
-                    Recipes + "Store/Commit/PendingUnit.cs",
-                    "new EffectUnknownException(\"ZooKeeper's answer was lost or did not come in time.\")",
-                    "new StoreUnavailableException(\"ZooKeeper's answer was lost or did not come in time.\")"
+                    Recipes + "Store/Commit/PendingWrite.cs",
+                    "new EffectUnknownException(\"ZooKeeper's reply was lost or did not arrive in time.\")",
+                    "new StoreUnavailableException(\"ZooKeeper's reply was lost or did not arrive in time.\")"
                 ),
             ],
         },
         new()
         {
             Name = "record-that-nobody-finds",
-            Guard = "The record of a keyed request is where its repetition looks for it, and collides with it.",
+            Guard = "A retry with the same idempotency key finds, and conflicts with, the record of the first attempt.",
             Checker = "counters",
             Nemeses = [(LinkNemeses.DropRepliesToClients, 1), (LinkNemeses.DropRepliesOfServers, 1)],
             Edits =
             [
                 new(
-                    Recipes + "Store/Idempotency/OutcomeRecord.cs",
+                    Recipes + "Store/Idempotency/IdempotencyRecord.cs",
                     "$\"{parent}/{request.Shard}/{request.Digest}\";",
                     "$\"{parent}/{request.Shard}/{request.Digest}{Guid.NewGuid():N}\";"
                 ),
@@ -156,29 +164,29 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Of queues.</summary>
+    /// <summary>Safeguards of queues.</summary>
     private static readonly Mutant[] s_queues =
     [
         new()
         {
             Name = "acknowledged-with-anothers-lease",
-            Guard = "Only the lease that holds a message acknowledges it: its secret is compared.",
+            Guard = "An acknowledgement must present the secret of the message's current lease.",
             Checker = "queue",
             Edits =
             [
-                new(LeaseCalls, " known && record.Secret == id.Secret)", " known)"),
-                new(LeaseCalls, " delivery && delivery.Record.Secret == id.Secret)", " delivery)"),
+                new(LeaseOperations, " known && record.Secret == id.Secret)", " known)"),
+                new(LeaseOperations, " delivery && delivery.Record.Secret == id.Secret)", " delivery)"),
             ],
         },
         new()
         {
             Name = "groups-that-instances-do-not-share",
-            Guard = "The first of a group that is leased takes the group's node: no instance leases another one until it is done with.",
+            Guard = "Leasing a message takes its group's znode, so that no instance leases a second message of the group.",
             Checker = "queue",
             Edits =
             [
                 new(
-                    Recipes + "Queues/Messages/QueueTree.cs",
+                    Recipes + "Queues/Storage/QueueTree.cs",
                     "/{name.Group.AsSpan(0, 2)}/{name.Group}\"",
                     "/{name.Group.AsSpan(0, 2)}/{name.Group}{name.Number}\""
                 ),
@@ -186,13 +194,13 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Of groups.</summary>
+    /// <summary>Safeguards of groups.</summary>
     private static readonly Mutant[] s_groups =
     [
         new()
         {
             Name = "work-given-on-too-soon",
-            Guard = "A partition that a member is to give up is its own until it sends it back, or its lease has ended.",
+            Guard = "A revoked partition stays with its owner until the owner returns it or loses its lease.",
             Checker = "partitions",
             Edits =
             [
@@ -205,13 +213,13 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Of barriers.</summary>
+    /// <summary>Safeguards of barriers.</summary>
     private static readonly Mutant[] s_barriers =
     [
         new()
         {
             Name = "left-although-all-went-on",
-            Guard = "A participant whose time is over, and who is not there any more, looks whether its generation has gone on with it.",
+            Guard = "A participant that times out checks whether its generation was released in the meantime.",
             Checker = "barriers",
             Edits =
             [
@@ -224,7 +232,7 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Lets others pass some of those who have to wait.</summary>
+    /// <summary>Returns edits that let later requests overtake the waiters that match the condition.</summary>
     internal static Edit[] OvertakenIf(string condition) =>
         [
             new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Length == 0"),

@@ -3,64 +3,79 @@ using LockService.Testing;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Wall clocks are an hour off. No clock jumps while its process runs: the process is restarted, with that clock and without it.</summary>
+/// <summary>
+/// Faults that shift a process's wall clock by one hour. The process is restarted to apply the shift and again to remove it, so no clock
+/// jumps while a process runs.
+/// </summary>
 internal static class ClockNemeses
 {
     private static readonly TimeSpan s_offset = TimeSpan.FromHours(1);
 
-    /// <summary>Z18 for one server, which probably follows.</summary>
+    /// <summary>Sets one random server's clock ahead.</summary>
     internal static INemesis ServerAhead { get; } = OfServer("a server's clock an hour ahead", s_offset);
 
-    /// <summary>Z18 for one server, which probably follows.</summary>
+    /// <summary>Sets one random server's clock back.</summary>
     internal static INemesis ServerBehind { get; } = OfServer("a server's clock an hour behind", -s_offset);
 
-    /// <summary>Z18: two servers are restarted with this clock and then the one that led, so that one of the two leads.</summary>
+    /// <summary>Restarts both followers with their clocks ahead and then kills the leader, so that one of them takes over.</summary>
     internal static INemesis LeaderAhead { get; } = OfLeader("the leader's clock an hour ahead", s_offset);
 
-    /// <summary>Z18: the same the other way, so that the time of transactions goes back twice.</summary>
+    /// <summary>Like <see cref="LeaderAhead"/>, with the clocks set back, so that transaction timestamps jump backwards.</summary>
     internal static INemesis LeaderBehind { get; } = OfLeader("the leader's clock an hour behind", -s_offset);
 
-    /// <summary>S10: an instance is restarted with this clock, and some time later without.</summary>
+    /// <summary>Sets one instance's clock ahead.</summary>
     internal static INemesis InstanceAhead { get; } = OfInstance("an instance's clock an hour ahead", s_offset);
 
-    /// <summary>S10: the same the other way.</summary>
+    /// <summary>Sets one instance's clock back.</summary>
     internal static INemesis InstanceBehind { get; } = OfInstance("an instance's clock an hour behind", -s_offset);
 
-    private static Nemesis OfServer(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, hurry) =>
+    private static Nemesis OfServer(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 1, 4);
-            await SetAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], offset, () => Nemesis.HoldAsync(time, hurry));
+            await SetAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], offset, () => Nemesis.HoldAsync(time, endEarly));
         });
 
-    private static Nemesis OfLeader(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, hurry) =>
+    private static Nemesis OfLeader(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 3, 8);
-            IReadOnlyList<ZooKeeperServer> followers = await cluster.FollowersAsync(random, hurry);
+            IReadOnlyList<ZooKeeperServer> followers = await cluster.FollowersAsync(random, endEarly);
             await SetAsync(followers, offset, async () =>
             {
                 ZooKeeperServer leader = cluster.ZooKeeper.Servers.Except(followers).Single();
-                await ServerSteps.BreakAsync([leader], server => server.StopAsync(), TimeSpan.FromSeconds(1), hurry);
-                await Nemesis.HoldAsync(time, hurry);
+                await ServerSteps.BreakAsync([leader], server => server.StopAsync(), TimeSpan.FromSeconds(1), endEarly);
+                await Nemesis.HoldAsync(time, endEarly);
             });
         });
 
-    private static Nemesis OfInstance(string kind, TimeSpan offset) => new(kind, NemesisTarget.Instances, async (cluster, random, hurry) =>
+    private static Nemesis OfInstance(string kind, TimeSpan offset) =>
+        new(kind, NemesisTarget.Instances, async (cluster, random, endEarly) =>
         {
             Instance instance = InstanceNemeses.One(cluster, random);
             TimeSpan time = Nemesis.Between(random, 1, 5);
             int processId = 0;
             try
             {
-                await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry, WallClock.OffBy(offset));
+                await InstanceNemeses.RestartAsync([instance], i => i.KillAsync(), TimeSpan.Zero, endEarly, WallClock.OffBy(offset));
                 processId = instance.Process?.ProcessId ?? 0;
-                await Nemesis.HoldAsync(time, hurry);
+                await FirstResponseAsync(instance, endEarly);
+                await Nemesis.HoldAsync(time, endEarly);
             }
             finally
             {
-                await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry);
+                await InstanceNemeses.RestartAsync([instance], i => i.KillAsync(), TimeSpan.Zero, endEarly);
                 WallClock.CleanUp(processId);
             }
         });
+
+    /// <summary>
+    /// Waits until a new process has served a request. On a loaded machine that can take longer than the fault lasts, and no client would
+    /// ever see the shifted clock.
+    /// </summary>
+    private static async Task FirstResponseAsync(Instance instance, CancellationToken endEarly)
+    {
+        Task request = instance.Http.GetStringAsync(new Uri("/livez", UriKind.Relative), endEarly);
+        await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private static async Task SetAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan offset, Func<Task> meanwhile)
     {
@@ -75,7 +90,7 @@ internal static class ClockNemeses
         }
     }
 
-    /// <summary>One after the other, so that there is a quorum.</summary>
+    /// <summary>Restarts the servers one at a time, to keep the quorum.</summary>
     private static async Task RestartAsync(IReadOnlyList<ZooKeeperServer> servers, IReadOnlyList<string> environment)
     {
         foreach (ZooKeeperServer server in servers)

@@ -6,54 +6,88 @@ using Xunit;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>A cluster for tests of nemeses, and what they look at to see whether one works.</summary>
+/// <summary>A shared cluster for testing the nemeses themselves, with helpers to observe their effects.</summary>
 public sealed class ClusterProbe : IAsyncLifetime
 {
+    /// <summary>Long enough that a loaded machine does not expire a session that a test expects to survive.</summary>
+    private const int SessionTimeoutMs = 30_000;
+
     internal FaultCluster Cluster { get; private set; } = null!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => Cluster = await FaultCluster.StartAsync(ServiceProcess.BuiltAssembly);
+    public async Task InitializeAsync() =>
+        Cluster = await FaultCluster.StartAsync(ServiceProcess.BuiltAssembly, sessionTimeoutMs: SessionTimeoutMs);
 
     /// <inheritdoc/>
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
-    /// <summary>Strikes, ends the fault as soon as its effect was seen, and waits until everything serves again.</summary>
+    /// <summary>
+    /// Injects a fault, ends it as soon as <paramref name="effect"/> has observed it, and waits for the cluster to recover.
+    /// </summary>
     internal async Task StrikeAsync(INemesis nemesis, Func<Task> effect, int seed = 1)
     {
-        using var hurry = new CancellationTokenSource();
-        Task strike = nemesis.StrikeAsync(Cluster, new Random(seed), hurry.Token);
+        using var endEarly = new CancellationTokenSource();
+        Task strike = nemesis.StrikeAsync(Cluster, new Random(seed), endEarly.Token);
         try
         {
             await effect();
         }
         finally
         {
-            await hurry.CancelAsync();
+            await endEarly.CancelAsync();
             await Eventually.CompletesAsync($"{nemesis.Kind} ends", strike, TimeSpan.FromMinutes(1));
         }
 
-        await WholeAsync();
+        await RecoveredAsync();
     }
 
-    /// <summary>Waits until all servers follow one leader, and all instances are ready.</summary>
-    internal async Task WholeAsync()
+    /// <summary>Waits until the ensemble has a leader and two followers, and all instances are ready.</summary>
+    internal async Task RecoveredAsync()
     {
         await Eventually.TrueAsync("three servers serve", async () =>
             (await ModesAsync()).Order().SequenceEqual(["follower", "follower", "leader"])
         );
         foreach (Instance instance in Cluster.Instances)
         {
-            await Eventually.TrueAsync($"instance {instance.Number} is ready", async () =>
-                await StatusAsync(instance, "/readyz") == HttpStatusCode.OK
+            // An instance reports that it is ready until it notices a cut connection, so check its links as well.
+            await Eventually.TrueAsync($"instance {instance.Number} is connected and ready", async () =>
+                SessionNemeses.SessionsOf(instance).Count > 0 && await StatusAsync(instance, "/readyz") == HttpStatusCode.OK
             );
         }
     }
 
-    /// <summary>What the servers say they are; the empty text for one that does not say.</summary>
+    /// <summary>Runs a test while some instances have the short session timeout of a fault run. They are restarted before and after it.</summary>
+    internal async Task WithShortSessionsAsync(IReadOnlyList<Instance> instances, Func<Task> test)
+    {
+        await RestartAsync(Instance.ShortSessionTimeoutMs);
+        try
+        {
+            await test();
+        }
+        finally
+        {
+            await RestartAsync(SessionTimeoutMs);
+        }
+
+        async Task RestartAsync(int sessionTimeoutMs)
+        {
+            await Task.WhenAll(
+                instances.Select(async instance =>
+                {
+                    await instance.KillAsync();
+                    instance.SessionTimeoutMs = sessionTimeoutMs;
+                    await instance.StartAsync();
+                })
+            );
+            await RecoveredAsync();
+        }
+    }
+
+    /// <summary>Returns each server's mode, or an empty string for a server that is not serving.</summary>
     internal async Task<string[]> ModesAsync() =>
         await Task.WhenAll(Cluster.ZooKeeper.Servers.Select(async server => await server.ModeAsync() ?? ""));
 
-    /// <summary>An instance's answer as its clients get it; null without one within a second.</summary>
+    /// <summary>Returns the status of a GET through the instance's front link, or null if there is no response within a second.</summary>
     internal static async Task<HttpStatusCode?> StatusAsync(Instance instance, string path)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), TimeProvider.System);
@@ -68,14 +102,14 @@ public sealed class ClusterProbe : IAsyncLifetime
         }
     }
 
-    /// <summary>Which of the instances give this answer.</summary>
+    /// <summary>Counts the instances that respond with the given status.</summary>
     internal async Task<int> CountAsync(string path, HttpStatusCode? status)
     {
         HttpStatusCode?[] answers = await Task.WhenAll(Cluster.Instances.Select(instance => StatusAsync(instance, path)));
         return answers.Count(answer => answer == status);
     }
 
-    /// <summary>The sessions that the instances tell of.</summary>
+    /// <summary>Returns each instance's ZooKeeper session id, from its status endpoint.</summary>
     internal async Task<string[]> SessionsAsync() =>
         await Task.WhenAll(
             Cluster.Instances.Select(async instance =>
@@ -86,6 +120,6 @@ public sealed class ClusterProbe : IAsyncLifetime
         );
 }
 
-/// <summary>They share it, one after the other.</summary>
+/// <summary>The tests that share one <see cref="ClusterProbe"/> and run sequentially.</summary>
 [CollectionDefinition(nameof(ClusterProbe))]
 public sealed class SharedClusterProbe : ICollectionFixture<ClusterProbe>;

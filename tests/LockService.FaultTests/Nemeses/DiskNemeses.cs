@@ -3,51 +3,52 @@ using LockService.Testing;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Disks of ZooKeeper's servers are full or slow.</summary>
+/// <summary>Faults that make the ZooKeeper servers' disks full or slow.</summary>
 internal static class DiskNemeses
 {
-    /// <summary>Z19: one server cannot write.</summary>
+    /// <summary>Makes all file writes of one server fail.</summary>
     internal static INemesis FullOnOne { get; } =
-        new Nemesis("disk full on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
-            FillAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], Nemesis.Between(random, 1, 4), hurry)
+        new Nemesis("disk full on one server", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            FillAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], Nemesis.Between(random, 1, 4), endEarly)
         );
 
-    /// <summary>Z19: nothing can be acknowledged.</summary>
+    /// <summary>Makes all file writes of two servers fail, so that nothing can be committed.</summary>
     internal static INemesis FullOnQuorum { get; } =
-        new Nemesis("disk full on two servers", NemesisTarget.Servers, (cluster, random, hurry) =>
-            FillAsync(Nemesis.Shuffled(random, cluster.ZooKeeper.Servers)[..2], Nemesis.Between(random, 1, 4), hurry)
+        new Nemesis("disk full on two servers", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            FillAsync(Nemesis.Shuffled(random, cluster.ZooKeeper.Servers)[..2], Nemesis.Between(random, 1, 4), endEarly)
         )
         {
             EndsService = true,
         };
 
-    /// <summary>Z20: every write of one server takes up to 2 s longer.</summary>
+    /// <summary>Delays every fsync of one server by up to 2 s.</summary>
     internal static INemesis SlowOnOne { get; } =
-        new Nemesis("slow fsync on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
+        new Nemesis("slow fsync on one server", NemesisTarget.Servers, (cluster, random, endEarly) =>
             SlowAsync(
                 [Nemesis.OneOf(random, cluster.ZooKeeper.Servers)],
                 Nemesis.Between(random, 0.1, 2),
                 Nemesis.Between(random, 3, 7),
-                hurry
+                endEarly
             )
         );
 
-    /// <summary>Z10, Z20: every write takes up to 2 s longer.</summary>
+    /// <summary>Delays every fsync of all servers by up to 2 s.</summary>
     internal static INemesis SlowOnAll { get; } =
-        new Nemesis("slow fsync on all servers", NemesisTarget.Servers, (cluster, random, hurry) =>
-            SlowAsync(cluster.ZooKeeper.Servers, Nemesis.Between(random, 0.1, 2), Nemesis.Between(random, 3, 7), hurry)
+        new Nemesis("slow fsync on all servers", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            SlowAsync(cluster.ZooKeeper.Servers, Nemesis.Between(random, 0.1, 2), Nemesis.Between(random, 3, 7), endEarly)
         );
 
     /// <summary>
-    /// No file of these servers may grow or be written to. Half a transaction is never written, since what is there is beyond the limit. They are
-    /// killed before there is room again: a leader that goes on after it could not log what its followers had can leave a gap in its log.
+    /// Simulates a full disk by setting the servers' file size limit to zero, which fails writes completely rather than partially. The
+    /// servers are killed before the limit is lifted, because a leader that resumes logging after a failed write can leave a gap in its
+    /// log.
     /// </summary>
-    private static async Task FillAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan time, CancellationToken hurry)
+    private static async Task FillAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan time, CancellationToken endEarly)
     {
         try
         {
             await Task.WhenAll(servers.Select(server => RunAsync("prlimit", $"--pid={server.ProcessId}", "--fsize=0:")));
-            await Nemesis.HoldAsync(time, hurry);
+            await Nemesis.HoldAsync(time, endEarly);
         }
         finally
         {
@@ -61,18 +62,18 @@ internal static class DiskNemeses
         }
     }
 
-    private static async Task SlowAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan delay, TimeSpan time, CancellationToken hurry)
+    private static async Task SlowAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan delay, TimeSpan time, CancellationToken endEarly)
     {
         Process[] tracers = [.. servers.Where(server => server.IsRunning && !server.HasEnded).Select(server => Trace(server, delay))];
         try
         {
-            await Nemesis.HoldAsync(time, hurry);
+            await Nemesis.HoldAsync(time, endEarly);
         }
         finally
         {
             foreach (Process tracer in tracers)
             {
-                // The kernel lets go of what a killed tracer held.
+                // When strace is killed, the kernel detaches it and the server continues.
                 tracer.Kill();
                 await tracer.WaitForExitAsync(CancellationToken.None);
                 tracer.Dispose();

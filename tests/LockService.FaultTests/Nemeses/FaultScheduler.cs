@@ -2,16 +2,20 @@ using LockService.FaultTests.Clusters;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>
-/// Lets nemeses strike for as long as a run lasts: on each target one after the other, on different targets at the same time, and now and then one
-/// all alone. Which, and for how long, follows from the seed; what meets what, also from the machine.
-/// </summary>
-/// <param name="cluster">What they break.</param>
-/// <param name="nemeses">Who strikes, each with how often it is chosen among those of its target.</param>
-/// <param name="recovery">Completes when all is well again, or was not for long enough; who struck alone lets nobody else strike before.</param>
-/// <param name="seed">Of all choices.</param>
-/// <param name="clock">The time.</param>
-/// <param name="start">When the history began, as a timestamp of the clock.</param>
+/// <summary>Runs nemeses (fault injectors) for the duration of a run.</summary>
+/// <remarks>
+/// Each <see cref="NemesisTarget"/> has its own loop, so faults on one target are sequential and faults on different targets overlap. A
+/// quarter of the faults run alone, so that their recovery time can be measured. The seed determines the faults and their durations; their
+/// overlap also depends on timing.
+/// </remarks>
+/// <param name="cluster">The cluster to inject faults into.</param>
+/// <param name="nemeses">The nemeses, each with its weight among the nemeses of the same target.</param>
+/// <param name="recovery">
+/// Waits for the service to recover, with a timeout. After a fault that ran alone, no other fault starts until it completes.
+/// </param>
+/// <param name="seed">The seed for all choices.</param>
+/// <param name="clock">The time source.</param>
+/// <param name="start">The run's start timestamp, which is time zero of its histories.</param>
 internal sealed class FaultScheduler(
     FaultCluster cluster,
     IReadOnlyList<(INemesis Nemesis, int Weight)> nemeses,
@@ -25,15 +29,15 @@ internal sealed class FaultScheduler(
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(4);
     private static readonly int s_targets = Enum.GetValues<NemesisTarget>().Length;
 
-    /// <summary>Everybody who strikes has a place; who strikes alone has all of them.</summary>
-    private readonly SemaphoreSlim _places = new(s_targets);
-    private readonly SemaphoreSlim _loner = new(1);
+    /// <summary>One permit per target. A fault takes one permit, or all of them if it runs alone.</summary>
+    private readonly SemaphoreSlim _permits = new(s_targets);
+    private readonly SemaphoreSlim _collecting = new(1);
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>The faults injected so far.</summary>
     internal FaultTimeline Timeline { get; } = new();
 
-    /// <summary>Strikes until told to stop, and returns when all that was broken is whole, as far as the nemeses know.</summary>
-    /// <exception cref="Exception">A nemesis failed: that is a defect of the suite.</exception>
+    /// <summary>Injects faults until cancelled, and returns when every nemesis has undone its fault.</summary>
+    /// <exception cref="Exception">A nemesis failed, which is a bug in the suite.</exception>
     internal async Task RunAsync(CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -44,7 +48,7 @@ internal sealed class FaultScheduler(
                 .Select(group => RunAsync([.. group], new Random((seed * s_targets) + (int)group.Key), end.Token)),
         ];
 
-        // One ends early only if it has failed, which is not to be told an hour later.
+        // A loop ends early only if it failed. Stop the others, so that the failure is reported now and not at the end of the run.
         await Task.WhenAny(targets.DefaultIfEmpty(Task.CompletedTask));
         await end.CancelAsync();
         await Task.WhenAll(targets);
@@ -86,24 +90,24 @@ internal sealed class FaultScheduler(
         }
         finally
         {
-            _places.Release(alone ? s_targets : 1);
+            _permits.Release(alone ? s_targets : 1);
         }
     }
 
     private async Task EnterAsync(bool alone)
     {
-        // One at a time collects places, so that nobody has some of them and waits for others who do the same.
-        await _loner.WaitAsync();
+        // Only one fault collects permits at a time. Two faults that each held some and waited for the rest would deadlock.
+        await _collecting.WaitAsync();
         try
         {
             for (int i = 0; i < (alone ? s_targets : 1); i++)
             {
-                await _places.WaitAsync();
+                await _permits.WaitAsync();
             }
         }
         finally
         {
-            _loner.Release();
+            _collecting.Release();
         }
     }
 

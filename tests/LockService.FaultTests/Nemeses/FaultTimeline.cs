@@ -2,52 +2,52 @@ using System.Collections.Concurrent;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>A fault that happened. Times are since the run's history began.</summary>
-/// <param name="Kind">Which.</param>
-/// <param name="Target">What was broken.</param>
-/// <param name="Began">When it was injected at the earliest.</param>
-/// <param name="Ended">When all was made whole again.</param>
-/// <param name="EndedService">Whether there was no service for anybody.</param>
-/// <param name="Alone">Whether no other fault was there meanwhile.</param>
+/// <summary>A fault that was injected. Times are relative to the start of the run.</summary>
+/// <param name="Kind">The nemesis's description.</param>
+/// <param name="Target">The part of the system that it affected.</param>
+/// <param name="Began">When the injection started.</param>
+/// <param name="Ended">When the fault had been undone.</param>
+/// <param name="EndedService">Whether it made the service unavailable to all clients.</param>
+/// <param name="Alone">Whether no other fault was active at the same time.</param>
 internal sealed record Fault(string Kind, NemesisTarget Target, TimeSpan Began, TimeSpan Ended, bool EndedService, bool Alone);
 
-/// <summary>Which faults there were, and when.</summary>
+/// <summary>Records when faults and outages occurred during a run.</summary>
 internal sealed class FaultTimeline
 {
-    /// <summary>What was frozen or cut off is noticed, and replaced, within a session's timeout.</summary>
+    /// <summary>The time allowed after a fault to detect and replace dead connections: one session timeout.</summary>
     internal static readonly TimeSpan Reconnecting = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan s_outage = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<Fault> _faults = new();
 
-    /// <summary>Those that are over.</summary>
+    /// <summary>The finished faults, in order of their start.</summary>
     internal IReadOnlyList<Fault> Faults => [.. _faults.OrderBy(fault => fault.Began)];
 
     /// <summary>
-    /// When an instance acknowledged no write for much longer than writes take, whatever the cause: a fault, or a machine that had no time for it.
-    /// Known when the run is over.
+    /// The intervals in which an instance acknowledged no write, whether because of a fault or an overloaded machine. Set at the end of the
+    /// run.
     /// </summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Stalls { get; set; } = [];
 
     /// <summary>
-    /// When ZooKeeper acknowledged no write to a client that goes past the service and all links, for much longer than writes take: faults of servers, and
-    /// what the machine did by itself. Known when the run is over.
+    /// The intervals in which ZooKeeper acknowledged no write to a direct client, whether because of a fault or an overloaded machine. Set
+    /// at the end of the run.
     /// </summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Silences { get; set; } = [];
 
-    /// <summary>How long ZooKeeper was silent, each time that nothing was broken.</summary>
-    internal IEnumerable<TimeSpan> SilencesByThemselves =>
+    /// <summary>The durations of the <see cref="Silences"/> that no fault explains.</summary>
+    internal IEnumerable<TimeSpan> UnexplainedSilences =>
         from silence in Silences
         where silence.From > WarmedUp && !Faults.Any(fault => fault.Began < silence.To && fault.Ended + Reconnecting > silence.From)
         select silence.To - silence.From;
 
-    /// <summary>When everything had been started and in use for a while. Until then it is as after a fault of everything.</summary>
+    /// <summary>When the warm-up ended. The time before it is treated like a fault.</summary>
     internal TimeSpan WarmedUp { get; set; }
 
     /// <summary>
-    /// What was broken, or had just been started, in a time or shortly before: when each was whole again. A silence that is long enough for instances to
-    /// time all leases anew is an outage, whatever the cause, such as an epoch that came to its end without a nemesis.
+    /// Returns the end time of every disruption that overlaps the interval or ended shortly before it. Disruptions are faults, the warm-up,
+    /// and silences long enough to make instances restart their lease TTLs, such as an unplanned zxid roll-over.
     /// </summary>
     internal IEnumerable<TimeSpan> BrokenUntil(TimeSpan since, TimeSpan until) =>
         from broken in Faults

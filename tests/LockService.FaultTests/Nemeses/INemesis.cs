@@ -2,40 +2,37 @@ using LockService.FaultTests.Clusters;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>What a nemesis breaks. At any time one nemesis works on each of them, beside those that work on the others.</summary>
+/// <summary>The part of the system that a nemesis affects. At most one nemesis is active per target.</summary>
 internal enum NemesisTarget
 {
-    /// <summary>ZooKeeper's servers.</summary>
+    /// <summary>The ZooKeeper servers.</summary>
     Servers,
 
-    /// <summary>The service's processes.</summary>
+    /// <summary>The service's instances.</summary>
     Instances,
 
-    /// <summary>Networks.</summary>
+    /// <summary>The network links.</summary>
     Links,
 
-    /// <summary>Sessions, which are not a process' nor a link's.</summary>
+    /// <summary>The instances' ZooKeeper sessions.</summary>
     Sessions,
 }
 
-/// <summary>One kind of fault.</summary>
+/// <summary>Injects one kind of fault. The term comes from Jepsen.</summary>
 internal interface INemesis
 {
-    /// <summary>What it does, for the report: "kill -9 of the leader".</summary>
+    /// <summary>A description for the report, such as "kill -9 of the leader".</summary>
     string Kind { get; }
 
-    /// <summary>What it breaks.</summary>
+    /// <summary>The part of the system that it affects.</summary>
     NemesisTarget Target { get; }
 
-    /// <summary>Whether it ends the service for all clients while it lasts, because no quorum or no instance is left.</summary>
+    /// <summary>Whether the fault makes the service unavailable to all clients, because no quorum or no instance is left.</summary>
     bool EndsService => false;
 
-    /// <summary>
-    /// Breaks something, leaves it broken for a time that the random numbers decide, and makes it whole again: when the task completes, with an
-    /// exception or without, whatever it broke works or is about to by itself.
-    /// </summary>
-    /// <param name="cluster">What to break.</param>
-    /// <param name="random">The only source of choices, so that a seed makes the same ones again.</param>
-    /// <param name="hurry">Cancelled when the run is over: the fault is to end soon.</param>
-    Task StrikeAsync(FaultCluster cluster, Random random, CancellationToken hurry);
+    /// <summary>Injects the fault, keeps it for a random time, and undoes it. The fault must be undone even if the task fails.</summary>
+    /// <param name="cluster">The cluster to inject faults into.</param>
+    /// <param name="random">The only source of randomness, so that a seed reproduces the same choices.</param>
+    /// <param name="endEarly">Cancelled when the run ends, to undo the fault early.</param>
+    Task StrikeAsync(FaultCluster cluster, Random random, CancellationToken endEarly);
 }

@@ -2,84 +2,90 @@ using LockService.FaultTests.Clusters;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>The service's processes are killed, stopped and started again.</summary>
+/// <summary>Faults that kill, freeze and restart instances of the service.</summary>
 internal static class InstanceNemeses
 {
-    /// <summary>S1, S2: what it was about to answer is not answered; its waiters are gone with its sessions, its grants are not.</summary>
+    /// <summary>
+    /// Kills an instance. Its pending responses are lost and its waiters expire with its session, but the leases that it granted remain.
+    /// </summary>
     internal static INemesis Kill { get; } =
-        new Nemesis("kill -9 of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-            AwayAsync([One(cluster, random)], instance => instance.KillAsync(), Nemesis.Between(random, 0, 5), hurry)
+        new Nemesis("kill -9 of an instance", NemesisTarget.Instances, (cluster, random, endEarly) =>
+            RestartAsync([One(cluster, random)], instance => instance.KillAsync(), Nemesis.Between(random, 0, 5), endEarly)
         );
 
-    /// <summary>S7: it answers everybody, closes its sessions and leaves.</summary>
+    /// <summary>Shuts an instance down gracefully.</summary>
     internal static INemesis ShutDown { get; } =
-        new Nemesis("SIGTERM of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-            AwayAsync([One(cluster, random)], instance => instance.ShutDownAsync(), Nemesis.Between(random, 0, 3), hurry)
+        new Nemesis("SIGTERM of an instance", NemesisTarget.Instances, (cluster, random, endEarly) =>
+            RestartAsync([One(cluster, random)], instance => instance.ShutDownAsync(), Nemesis.Between(random, 0, 3), endEarly)
         );
 
-    /// <summary>S3: longer than its sessions live; it wakes up with everything it believed then.</summary>
+    /// <summary>
+    /// Freezes an instance for longer than its session timeout, so that it resumes with stale state and an expired session.
+    /// </summary>
     internal static INemesis Freeze { get; } =
-        new Nemesis("SIGSTOP of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-            FreezeAsync(One(cluster, random), Nemesis.Between(random, 5, 8), hurry)
+        new Nemesis("SIGSTOP of an instance", NemesisTarget.Instances, (cluster, random, endEarly) =>
+            FreezeAsync(One(cluster, random), Nemesis.Between(random, 5, 8), endEarly)
         );
 
-    /// <summary>S4: shorter than its sessions live and about as long as leases do, so that it answers late what it knew before.</summary>
+    /// <summary>
+    /// Freezes an instance for about one TTL, which is less than its session timeout, so that it sends stale responses late.
+    /// </summary>
     internal static INemesis FreezeBriefly { get; } =
-        new Nemesis("SIGSTOP of an instance for about a lease", NemesisTarget.Instances, (cluster, random, hurry) =>
-            FreezeAsync(One(cluster, random), Nemesis.Between(random, 0.5, 3), hurry)
+        new Nemesis("SIGSTOP of an instance for about a lease", NemesisTarget.Instances, (cluster, random, endEarly) =>
+            FreezeAsync(One(cluster, random), Nemesis.Between(random, 0.5, 3), endEarly)
         );
 
-    /// <summary>S8: one after the other, in good order, each as soon as the one before answers.</summary>
+    /// <summary>Restarts all instances gracefully, each as soon as the previous one responds.</summary>
     internal static INemesis RollingRestart { get; } =
-        new Nemesis("rolling restart of all instances", NemesisTarget.Instances, async (cluster, random, hurry) =>
+        new Nemesis("rolling restart of all instances", NemesisTarget.Instances, async (cluster, random, endEarly) =>
         {
             foreach (Instance instance in Nemesis.Shuffled(random, cluster.Instances))
             {
-                if (!hurry.IsCancellationRequested)
+                if (!endEarly.IsCancellationRequested)
                 {
-                    await AwayAsync([instance], i => i.ShutDownAsync(), TimeSpan.Zero, hurry);
+                    await RestartAsync([instance], i => i.ShutDownAsync(), TimeSpan.Zero, endEarly);
                 }
             }
         });
 
-    /// <summary>S1 for all at once: nobody times leases until one is back.</summary>
+    /// <summary>Kills all instances at once, so that no instance tracks lease expiry until one is back.</summary>
     internal static INemesis KillAll { get; } =
-        new Nemesis("kill -9 of all instances", NemesisTarget.Instances, (cluster, random, hurry) =>
-            AwayAsync(cluster.Instances, instance => instance.KillAsync(), Nemesis.Between(random, 0, 3), hurry)
+        new Nemesis("kill -9 of all instances", NemesisTarget.Instances, (cluster, random, endEarly) =>
+            RestartAsync(cluster.Instances, instance => instance.KillAsync(), Nemesis.Between(random, 0, 3), endEarly)
         )
         {
             EndsService = true,
         };
 
-    /// <summary>S9: killed as soon as it answers, again and again.</summary>
+    /// <summary>Kills an instance several times, each time as soon as it responds again.</summary>
     internal static INemesis CrashLoop { get; } =
-        new Nemesis("crash loop of an instance", NemesisTarget.Instances, async (cluster, random, hurry) =>
+        new Nemesis("crash loop of an instance", NemesisTarget.Instances, async (cluster, random, endEarly) =>
         {
             Instance instance = One(cluster, random);
-            for (int left = random.Next(3, 6); left > 0 && !hurry.IsCancellationRequested; left--)
+            for (int left = random.Next(3, 6); left > 0 && !endEarly.IsCancellationRequested; left--)
             {
-                await AwayAsync([instance], i => i.KillAsync(), Nemesis.Between(random, 0, 0.3), hurry);
+                await RestartAsync([instance], i => i.KillAsync(), Nemesis.Between(random, 0, 0.3), endEarly);
             }
         });
 
-    /// <summary>Ends instances and starts them again after a time.</summary>
-    /// <param name="instances">Which.</param>
-    /// <param name="end">How; that an instance ended by itself before is an error, since none may.</param>
-    /// <param name="time">For how long there is none.</param>
-    /// <param name="hurry">Shortens it.</param>
-    /// <param name="environment">Of the processes that are started.</param>
-    internal static async Task AwayAsync(
+    /// <summary>Stops instances, and restarts them after a delay.</summary>
+    /// <param name="instances">The instances to stop.</param>
+    /// <param name="end">Stops one instance. It throws if the instance has already exited, which must never happen.</param>
+    /// <param name="time">How long the instances stay down.</param>
+    /// <param name="endEarly">Ends the fault early.</param>
+    /// <param name="environment">Additional environment variables for the restarted processes.</param>
+    internal static async Task RestartAsync(
         IReadOnlyList<Instance> instances,
         Func<Instance, Task> end,
         TimeSpan time,
-        CancellationToken hurry,
+        CancellationToken endEarly,
         IReadOnlyList<string>? environment = null
     )
     {
         try
         {
             await Task.WhenAll(instances.Select(end));
-            await Nemesis.HoldAsync(time, hurry);
+            await Nemesis.HoldAsync(time, endEarly);
         }
         finally
         {
@@ -89,7 +95,7 @@ internal static class InstanceNemeses
 
     internal static Instance One(FaultCluster cluster, Random random) => Nemesis.OneOf(random, cluster.Instances);
 
-    private static async Task FreezeAsync(Instance instance, TimeSpan time, CancellationToken hurry)
+    private static async Task FreezeAsync(Instance instance, TimeSpan time, CancellationToken endEarly)
     {
         if (instance.Process is not { } process)
         {
@@ -99,7 +105,7 @@ internal static class InstanceNemeses
         await process.FreezeAsync();
         try
         {
-            await Nemesis.HoldAsync(time, hurry);
+            await Nemesis.HoldAsync(time, endEarly);
         }
         finally
         {

@@ -2,33 +2,33 @@ using LockService.FaultTests.Clusters;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>A kind of fault by its parts, for kinds that are no more than what they do.</summary>
-/// <param name="Kind">What it does, for the report.</param>
-/// <param name="Target">What it breaks.</param>
-/// <param name="Strike">Breaks it, and makes it whole again.</param>
+/// <summary>A nemesis defined by a delegate.</summary>
+/// <param name="Kind">A description for the report.</param>
+/// <param name="Target">The part of the system that it affects.</param>
+/// <param name="Strike">Injects the fault and undoes it.</param>
 internal sealed record Nemesis(string Kind, NemesisTarget Target, Func<FaultCluster, Random, CancellationToken, Task> Strike) : INemesis
 {
     /// <inheritdoc/>
     public bool EndsService { get; init; }
 
     /// <inheritdoc/>
-    public Task StrikeAsync(FaultCluster cluster, Random random, CancellationToken hurry) => Strike(cluster, random, hurry);
+    public Task StrikeAsync(FaultCluster cluster, Random random, CancellationToken endEarly) => Strike(cluster, random, endEarly);
 
     /// <inheritdoc/>
     public override string ToString() => Kind;
 
-    /// <summary>Leaves things as they are for a time, or until there is no time left.</summary>
-    internal static async Task HoldAsync(TimeSpan time, CancellationToken hurry) =>
-        await Task.Delay(time, TimeProvider.System, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Waits for the given time, or returns early without throwing if cancelled.</summary>
+    internal static async Task HoldAsync(TimeSpan time, CancellationToken endEarly) =>
+        await Task.Delay(time, TimeProvider.System, endEarly).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>A time between two others.</summary>
+    /// <summary>Returns a random duration in the given range.</summary>
     internal static TimeSpan Between(Random random, double fromSeconds, double toSeconds) =>
         TimeSpan.FromSeconds(fromSeconds + (random.NextDouble() * (toSeconds - fromSeconds)));
 
-    /// <summary>One of them.</summary>
+    /// <summary>Returns a random item.</summary>
     internal static T OneOf<T>(Random random, IReadOnlyList<T> items) => items[random.Next(items.Count)];
 
-    /// <summary>All of them, in an order of chance.</summary>
+    /// <summary>Returns the items in random order.</summary>
     internal static T[] Shuffled<T>(Random random, IEnumerable<T> items)
     {
         T[] all = [.. items];

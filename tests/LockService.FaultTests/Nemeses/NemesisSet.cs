@@ -1,9 +1,9 @@
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Which faults a run draws from, and how often each is drawn in proportion to the others of its target.</summary>
+/// <summary>The sets of nemeses that runs choose from. A weight is relative to the other nemeses of the same target.</summary>
 internal static class NemesisSet
 {
-    /// <summary>Kinds that are over within 10 seconds, the time that servers need to come back included.</summary>
+    /// <summary>The faults that end within 10 seconds, including the time for servers to restart.</summary>
     internal static IReadOnlyList<(INemesis Nemesis, int Weight)> Short() =>
         [
             (ServerNemeses.KillLeader, 4),
@@ -48,7 +48,7 @@ internal static class NemesisSet
             (SessionNemeses.ExpireAll, 2),
         ];
 
-    /// <summary>Kinds that need no servers. What strikes the first instance strikes the store, too.</summary>
+    /// <summary>The faults for embedded mode. A fault on the first instance also hits the store.</summary>
     internal static IReadOnlyList<(INemesis Nemesis, int Weight)> Embedded() =>
         [
             (InstanceNemeses.Kill, 4),
@@ -67,7 +67,7 @@ internal static class NemesisSet
             (LinkNemeses.DropRepliesToClients, 4),
         ];
 
-    /// <summary>All kinds.</summary>
+    /// <summary>All faults.</summary>
     internal static IReadOnlyList<(INemesis Nemesis, int Weight)> Long() =>
         [
             .. Short(),

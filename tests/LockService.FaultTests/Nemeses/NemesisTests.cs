@@ -7,21 +7,22 @@ using Xunit;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Each kind of fault does what it says, and nothing is left of it afterwards.</summary>
+/// <summary>Checks that each nemesis has its intended effect, and that the cluster recovers afterwards.</summary>
 [Collection(nameof(ClusterProbe))]
+[Trait("Category", "Integration")]
 public sealed class NemesisTests(ClusterProbe probe)
 {
     private static readonly CancellationToken s_calm = CancellationToken.None;
 
     [Fact]
-    public async Task Another_server_leads_when_the_leader_is_killed()
+    public async Task KillLeader_causes_a_new_leader_to_be_elected()
     {
         ZooKeeperServer leader = await LeaderAsync();
         await probe.StrikeAsync(ServerNemeses.KillLeader, () => AnotherLeadsAsync(leader));
     }
 
     [Fact]
-    public async Task Another_server_leads_when_the_leader_stands_still_which_answers_nothing()
+    public async Task FreezeLeader_suspends_the_leader_and_causes_a_new_election()
     {
         ZooKeeperServer leader = await LeaderAsync();
         await probe.StrikeAsync(ServerNemeses.FreezeLeader, async () =>
@@ -33,26 +34,28 @@ public sealed class NemesisTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task A_leader_that_the_network_parts_from_its_followers_ceases_to_serve()
+    public async Task PartitionLeader_makes_the_leader_stop_serving()
     {
-        // Whom they elect next may be the same one, since votes do not all pass the links.
+        // Do not expect a different leader: not all election traffic passes through the links, so the same server may be re-elected.
         ZooKeeperServer leader = await LeaderAsync();
         await probe.StrikeAsync(EnsembleLinkNemeses.PartitionLeader, () =>
-            Eventually.TrueAsync("the leader serves nobody", async () =>
+            Eventually.TrueAsync("the leader stops serving", async () =>
                 (await leader.AskAsync("srvr")).Contains("not currently serving", StringComparison.Ordinal)
             )
         );
     }
 
     [Fact]
-    public async Task Nothing_is_written_while_two_servers_stand_still()
+    public async Task NoQuorumBriefly_blocks_writes_until_it_ends()
     {
         await using var client = probe.Cluster.Client();
         await client.ExistsAsync("/");
         Task create = Task.CompletedTask;
         await probe.StrikeAsync(ServerNemeses.NoQuorumBriefly, async () =>
         {
-            await Eventually.TrueAsync("two stand still", () => probe.Cluster.ZooKeeper.Servers.Count(server => server.IsFrozen) == 2);
+            await Eventually.TrueAsync("two servers are frozen", () =>
+                probe.Cluster.ZooKeeper.Servers.Count(server => server.IsFrozen) == 2
+            );
             create = client.CreateAsync("/no-quorum");
             Assert.NotEqual(create, await Task.WhenAny(create, Task.Delay(TimeSpan.FromMilliseconds(300), TimeProvider.System)));
         });
@@ -61,7 +64,7 @@ public sealed class NemesisTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task Servers_answer_late_by_what_the_leader_is_delayed()
+    public async Task DelayLeader_slows_down_writes_through_a_follower()
     {
         await using var client = probe.Cluster.Client(await FollowerAsync());
         await client.ExistsAsync("/");
@@ -77,7 +80,7 @@ public sealed class NemesisTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task A_killed_instance_is_a_new_process_afterwards()
+    public async Task Kill_replaces_the_process_of_one_instance()
     {
         int[] before = Processes();
         await probe.StrikeAsync(InstanceNemeses.Kill, () => OneIsGoneAsync("/livez"));
@@ -85,7 +88,7 @@ public sealed class NemesisTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task An_instance_that_stands_still_answers_nothing_and_is_the_same_process_afterwards()
+    public async Task Freeze_makes_an_instance_unresponsive_without_replacing_its_process()
     {
         int[] before = Processes();
         await probe.StrikeAsync(InstanceNemeses.Freeze, () => OneIsGoneAsync("/livez"));
@@ -93,44 +96,57 @@ public sealed class NemesisTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task An_isolated_instance_lives_and_is_not_ready() => await probe.StrikeAsync(LinkNemeses.Isolate, async () =>
+    public Task Isolated_instance_is_live_but_not_ready()
+    {
+        // The nemesis selects the same instance, since it has the same seed. Only a short session timeout makes the instance notice in time.
+        Instance isolated = InstanceNemeses.One(probe.Cluster, new Random(1));
+        return probe.WithShortSessionsAsync([isolated], () =>
+            probe.StrikeAsync(LinkNemeses.Isolate, OneIsNotReadyAndAllLiveAsync, seed: 1)
+        );
+
+        async Task OneIsNotReadyAndAllLiveAsync()
         {
             await Eventually.TrueAsync("one is not ready", async () =>
                 await probe.CountAsync("/readyz", HttpStatusCode.ServiceUnavailable) == 1
             );
-            Assert.Equal(FaultCluster.Size, await probe.CountAsync("/livez", HttpStatusCode.OK));
-        });
+            foreach (Instance instance in probe.Cluster.Instances)
+            {
+                using HttpResponseMessage live = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
+                Assert.Equal(HttpStatusCode.OK, live.StatusCode);
+            }
+        }
+    }
 
     [Fact]
-    public async Task Clients_do_not_reach_an_instance_they_are_cut_from() =>
+    public async Task CutClients_makes_one_instance_unreachable() =>
         await probe.StrikeAsync(LinkNemeses.CutClients, () => OneIsGoneAsync("/livez"), seed: 3);
 
     [Fact]
-    public async Task An_answer_that_is_dropped_was_given_to_what_was_done()
+    public async Task DropRepliesToClients_loses_the_response_to_an_applied_request()
     {
-        // A request that comes so late that the cut finds it not yet passed on is withdrawn, and never done; so one of a few answers will do.
+        // A request that had not been forwarded when the link was cut is never applied, so try several times.
         bool done = false;
         for (int seed = 5; !done && seed < 15; seed++)
         {
             string counter = $"dropped-{seed}";
-            int told = await CountUntilDroppedAsync(counter, seed);
-            await probe.WholeAsync();
+            int acknowledged = await CountUntilDroppedAsync(counter, seed);
+            await probe.RecoveredAsync();
             long value = await ValueAsync(counter);
-            Assert.InRange(value, told, told + 1);
-            done = value == told + 1;
+            Assert.InRange(value, acknowledged, acknowledged + 1);
+            done = value == acknowledged + 1;
         }
 
-        Assert.True(done, "Not one of ten answers that were dropped was to something that had been done.");
+        Assert.True(done, "None of the ten dropped responses belonged to an applied request.");
     }
 
-    /// <summary>Increments until an answer is dropped, or the fault has passed without that.</summary>
-    /// <returns>How many were answered.</returns>
+    /// <summary>Increments a counter until a response is lost or the fault ends.</summary>
+    /// <returns>The number of acknowledged increments.</returns>
     private async Task<int> CountUntilDroppedAsync(string counter, int seed)
     {
-        using var hurry = new CancellationTokenSource();
-        int told = 0;
+        using var endEarly = new CancellationTokenSource();
+        int acknowledged = 0;
         await IncrementAsync();
-        Task strike = LinkNemeses.DropRepliesToClients.StrikeAsync(probe.Cluster, new Random(seed), hurry.Token);
+        Task strike = LinkNemeses.DropRepliesToClients.StrikeAsync(probe.Cluster, new Random(seed), endEarly.Token);
         try
         {
             while (!strike.IsCompleted)
@@ -140,32 +156,37 @@ public sealed class NemesisTests(ClusterProbe probe)
         }
         catch (HttpRequestException e) when (e.StatusCode is null)
         {
-            await hurry.CancelAsync();
+            await endEarly.CancelAsync();
         }
 
         await strike;
-        return told;
+        return acknowledged;
 
         async Task IncrementAsync()
         {
-            Instance instance = probe.Cluster.Instances[told % FaultCluster.Size];
+            Instance instance = probe.Cluster.Instances[acknowledged % FaultCluster.Size];
             using HttpResponseMessage answer = await instance.Http.PostAsJsonAsync($"/v1/counters/{counter}/increment", new { by = 1 });
             answer.EnsureSuccessStatusCode();
-            told++;
+            acknowledged++;
         }
     }
 
     [Fact]
-    public async Task All_sessions_of_an_instance_are_others_after_they_expired()
+    public async Task ExpireAll_replaces_the_session_of_one_instance()
     {
         string[] before = await probe.SessionsAsync();
         await LinkNemeses.CutAllServers.StrikeAsync(probe.Cluster, new Random(1), new CancellationToken(canceled: true));
-        await probe.WholeAsync();
+        await probe.RecoveredAsync();
         Assert.Equal(before, await probe.SessionsAsync());
 
-        await probe.StrikeAsync(SessionNemeses.ExpireAll, () =>
-            Eventually.TrueAsync("one instance has another session", async () => before.Except(await probe.SessionsAsync()).Count() == 1)
-        );
+        // The nemesis gives up on servers that respond slowly, so it may have to strike again. The seed selects the same instance.
+        await Eventually.TrueAsync("an instance has lost its session", async () =>
+        {
+            await SessionNemeses.ExpireAll.StrikeAsync(probe.Cluster, new Random(1), s_calm);
+            return before.Except(await probe.SessionsAsync()).Any();
+        });
+        await probe.RecoveredAsync();
+        Assert.Single(before.Except(await probe.SessionsAsync()));
     }
 
     private async Task<ZooKeeperServer> LeaderAsync() => await probe.Cluster.LeaderAsync(new Random(1), s_calm);
@@ -188,7 +209,7 @@ public sealed class NemesisTests(ClusterProbe probe)
         });
 
     private Task OneIsGoneAsync(string path) =>
-        Eventually.TrueAsync("one instance does not answer", async () => await probe.CountAsync(path, null) == 1);
+        Eventually.TrueAsync("one instance does not respond", async () => await probe.CountAsync(path, null) == 1);
 
     private async Task<long> ValueAsync(string counter)
     {

@@ -4,109 +4,111 @@ using LockService.ZooKeeper;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>ZooKeeper's servers are killed, stopped and started again.</summary>
+/// <summary>Faults that kill, freeze and restart ZooKeeper servers.</summary>
 internal static class ServerNemeses
 {
-    /// <summary>Enough to use up an epoch's numbers on a slow machine; without a quorum it cannot be done.</summary>
+    /// <summary>The time limit for causing a roll-over. It suffices on a slow machine, unless there is no quorum.</summary>
     private static readonly TimeSpan s_rollOver = TimeSpan.FromSeconds(20);
 
-    /// <summary>How many writes are under way at once for it.</summary>
+    /// <summary>The number of concurrent writes used to cause a roll-over.</summary>
     private const int Burst = 1000;
 
-    /// <summary>Z2: another one leads within seconds.</summary>
+    /// <summary>Kills the leader, which forces an election.</summary>
     internal static INemesis KillLeader { get; } =
-        new Nemesis("kill -9 of the leader", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("kill -9 of the leader", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 0, 4);
-            await ServerSteps.BreakAsync([await cluster.LeaderAsync(random, hurry)], server => server.StopAsync(), time, hurry);
+            await ServerSteps.BreakAsync([await cluster.LeaderAsync(random, endEarly)], server => server.StopAsync(), time, endEarly);
         });
 
-    /// <summary>Z1: its sessions go to another server.</summary>
+    /// <summary>Kills a follower, whose sessions must fail over.</summary>
     internal static INemesis KillFollower { get; } =
-        new Nemesis("kill -9 of a follower", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("kill -9 of a follower", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 0, 4);
-            await ServerSteps.BreakAsync([await cluster.FollowerAsync(random, hurry)], server => server.StopAsync(), time, hurry);
+            await ServerSteps.BreakAsync([await cluster.FollowerAsync(random, endEarly)], server => server.StopAsync(), time, endEarly);
         });
 
-    /// <summary>Z7: longer than sessions and followers wait for it, so that it wakes up as a leader whom nobody follows.</summary>
+    /// <summary>
+    /// Freezes the leader for longer than the session timeout and <c>syncLimit</c>, so that it resumes as a deposed leader.
+    /// </summary>
     internal static INemesis FreezeLeader { get; } =
-        new Nemesis("SIGSTOP of the leader", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("SIGSTOP of the leader", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 6, 9);
-            await ServerSteps.BreakAsync([await cluster.LeaderAsync(random, hurry)], server => server.FreezeAsync(), time, hurry);
+            await ServerSteps.BreakAsync([await cluster.LeaderAsync(random, endEarly)], server => server.FreezeAsync(), time, endEarly);
         });
 
-    /// <summary>Z8: longer than sessions and the leader wait for it.</summary>
+    /// <summary>Freezes a follower for longer than the session timeout and <c>syncLimit</c>.</summary>
     internal static INemesis FreezeFollower { get; } =
-        new Nemesis("SIGSTOP of a follower", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("SIGSTOP of a follower", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             TimeSpan time = Nemesis.Between(random, 5, 8);
-            await ServerSteps.BreakAsync([await cluster.FollowerAsync(random, hurry)], server => server.FreezeAsync(), time, hurry);
+            await ServerSteps.BreakAsync([await cluster.FollowerAsync(random, endEarly)], server => server.FreezeAsync(), time, endEarly);
         });
 
-    /// <summary>Z3: one after the other, each as soon as the one before serves.</summary>
+    /// <summary>Restarts all servers, each as soon as the previous one is serving.</summary>
     internal static INemesis RollingRestart { get; } =
-        new Nemesis("rolling restart of all servers", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("rolling restart of all servers", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             foreach (ZooKeeperServer server in Nemesis.Shuffled(random, cluster.ZooKeeper.Servers))
             {
-                if (!hurry.IsCancellationRequested)
+                if (!endEarly.IsCancellationRequested)
                 {
-                    await ServerSteps.BreakAsync([server], s => s.StopAsync(), TimeSpan.Zero, hurry);
+                    await ServerSteps.BreakAsync([server], s => s.StopAsync(), TimeSpan.Zero, endEarly);
                 }
             }
         });
 
-    /// <summary>Z4: two servers stand still for less than anybody notices, half a lease.</summary>
+    /// <summary>Freezes two servers for about a second, which is too short to trigger any timeout.</summary>
     internal static INemesis NoQuorumBriefly { get; } =
-        new Nemesis("no quorum for half a lease", NemesisTarget.Servers, (cluster, random, hurry) =>
-            ServerSteps.BreakAsync(Two(cluster, random), server => server.FreezeAsync(), Nemesis.Between(random, 0.8, 1.2), hurry)
+        new Nemesis("no quorum for half a lease", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            ServerSteps.BreakAsync(Two(cluster, random), server => server.FreezeAsync(), Nemesis.Between(random, 0.8, 1.2), endEarly)
         )
         {
             EndsService = true,
         };
 
-    /// <summary>Z5: two servers are killed, for longer than leases and sessions last.</summary>
+    /// <summary>Kills two servers for longer than any lease or session timeout.</summary>
     internal static INemesis NoQuorum { get; } =
-        new Nemesis("no quorum for three leases", NemesisTarget.Servers, (cluster, random, hurry) =>
-            ServerSteps.BreakAsync(Two(cluster, random), server => server.StopAsync(), Nemesis.Between(random, 6, 8), hurry)
+        new Nemesis("no quorum for three leases", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            ServerSteps.BreakAsync(Two(cluster, random), server => server.StopAsync(), Nemesis.Between(random, 6, 8), endEarly)
         )
         {
             EndsService = true,
         };
 
-    /// <summary>Z6: the same for a minute.</summary>
+    /// <summary>Kills two servers for a minute.</summary>
     internal static INemesis NoQuorumForAMinute { get; } =
-        new Nemesis("no quorum for a minute", NemesisTarget.Servers, (cluster, random, hurry) =>
-            ServerSteps.BreakAsync(Two(cluster, random), server => server.StopAsync(), TimeSpan.FromMinutes(1), hurry)
+        new Nemesis("no quorum for a minute", NemesisTarget.Servers, (cluster, random, endEarly) =>
+            ServerSteps.BreakAsync(Two(cluster, random), server => server.StopAsync(), TimeSpan.FromMinutes(1), endEarly)
         )
         {
             EndsService = true,
         };
 
-    /// <summary>Z30: whoever leads is killed as soon as it does, several times.</summary>
+    /// <summary>Kills several leaders in a row, each as soon as it is elected.</summary>
     internal static INemesis KillEveryLeader { get; } =
-        new Nemesis("kill -9 of each new leader", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("kill -9 of each new leader", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
-            for (int left = random.Next(3, 5); left > 0 && !hurry.IsCancellationRequested; left--)
+            for (int left = random.Next(3, 5); left > 0 && !endEarly.IsCancellationRequested; left--)
             {
                 await ServerSteps.BreakAsync(
-                    [await cluster.LeaderAsync(random, hurry)],
+                    [await cluster.LeaderAsync(random, endEarly)],
                     server => server.StopAsync(),
                     TimeSpan.Zero,
-                    hurry
+                    endEarly
                 );
             }
         });
 
-    /// <summary>Z13: so many transactions that the epoch has no number left for the next one, which ends its leader's time.</summary>
-    internal static INemesis RollOver { get; } = new Nemesis("zxid roll-over", NemesisTarget.Servers, async (cluster, random, hurry) =>
+    /// <summary>Writes until the 32-bit zxid counter of the epoch overflows, which forces an election.</summary>
+    internal static INemesis RollOver { get; } = new Nemesis("zxid roll-over", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             await using ZooKeeperClient client = cluster.Client();
             long start = TimeProvider.System.GetTimestamp();
             long last = 0;
-            while (!hurry.IsCancellationRequested && TimeProvider.System.GetElapsedTime(start) < s_rollOver)
+            while (!endEarly.IsCancellationRequested && TimeProvider.System.GetElapsedTime(start) < s_rollOver)
             {
                 try
                 {
@@ -120,18 +122,18 @@ internal static class ServerNemeses
                 }
                 catch (ZooKeeperException)
                 {
-                    // While nobody leads; what was written last is known.
-                    await Nemesis.HoldAsync(TimeSpan.FromMilliseconds(50), hurry);
+                    // Expected during an election. Keep the last zxid and retry.
+                    await Nemesis.HoldAsync(TimeSpan.FromMilliseconds(50), endEarly);
                 }
             }
         });
 
     /// <summary>
-    /// Z25: one server lets in a single connection from any address, and all of these have the same one. Another server is killed then, so that its
-    /// sessions look for a third.
+    /// Limits one server to a single connection per address, which all clients here share. Then kills another server, so that its sessions
+    /// try the limited one.
     /// </summary>
     internal static INemesis OneConnection { get; } =
-        new Nemesis("maxClientCnxns=1 on a server", NemesisTarget.Servers, async (cluster, random, hurry) =>
+        new Nemesis("maxClientCnxns=1 on a server", NemesisTarget.Servers, async (cluster, random, endEarly) =>
         {
             ZooKeeperServer[] servers = Nemesis.Shuffled(random, cluster.ZooKeeper.Servers);
             ZooKeeperServer server = servers[0];
@@ -140,10 +142,10 @@ internal static class ServerNemeses
             {
                 await server.ConfigureAsync("maxClientCnxns", "1");
                 await server.RelaunchAsync();
-                // It follows by then. To ask whether it does would take a connection.
-                await Nemesis.HoldAsync(TimeSpan.FromSeconds(2), hurry);
+                // Give it time to rejoin. Polling its mode would use up its only connection.
+                await Nemesis.HoldAsync(TimeSpan.FromSeconds(2), endEarly);
                 await servers[1].StopAsync();
-                await Nemesis.HoldAsync(time, hurry);
+                await Nemesis.HoldAsync(time, endEarly);
             }
             finally
             {

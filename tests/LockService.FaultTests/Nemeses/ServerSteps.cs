@@ -4,8 +4,8 @@ using LockService.Testing;
 namespace LockService.FaultTests.Nemeses;
 
 /// <summary>
-/// What nemeses of ZooKeeper's servers are made of. Networks may be broken meanwhile, so that nobody leads and no server that was
-/// started serves: that is not waited for longer than other nemeses last, and is nobody's failure.
+/// Building blocks for the server nemeses. Concurrent network faults may prevent an election or keep a restarted server from serving, so
+/// these methods wait for a limited time and then continue without failing.
 /// </summary>
 internal static class ServerSteps
 {
@@ -13,12 +13,12 @@ internal static class ServerSteps
     private static readonly TimeSpan s_return = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The leader; any server if there is none for long.</summary>
-    internal static async Task<ZooKeeperServer> LeaderAsync(this FaultCluster cluster, Random random, CancellationToken hurry)
+    /// <summary>Returns the leader, or a random server if there is none within five seconds.</summary>
+    internal static async Task<ZooKeeperServer> LeaderAsync(this FaultCluster cluster, Random random, CancellationToken endEarly)
     {
         ZooKeeperServer other = Nemesis.OneOf(random, cluster.ZooKeeper.Servers);
         long start = TimeProvider.System.GetTimestamp();
-        while (!hurry.IsCancellationRequested && TimeProvider.System.GetElapsedTime(start) < s_election)
+        while (!endEarly.IsCancellationRequested && TimeProvider.System.GetElapsedTime(start) < s_election)
         {
             foreach (ZooKeeperServer server in cluster.ZooKeeper.Servers)
             {
@@ -28,42 +28,42 @@ internal static class ServerSteps
                 }
             }
 
-            await Nemesis.HoldAsync(s_interval, hurry);
+            await Nemesis.HoldAsync(s_interval, endEarly);
         }
 
         return other;
     }
 
-    /// <summary>One of those that do not lead.</summary>
-    internal static async Task<ZooKeeperServer> FollowerAsync(this FaultCluster cluster, Random random, CancellationToken hurry) =>
-        Nemesis.OneOf(random, await cluster.FollowersAsync(random, hurry));
+    /// <summary>Returns a random server other than the leader.</summary>
+    internal static async Task<ZooKeeperServer> FollowerAsync(this FaultCluster cluster, Random random, CancellationToken endEarly) =>
+        Nemesis.OneOf(random, await cluster.FollowersAsync(random, endEarly));
 
-    /// <summary>Those that do not lead.</summary>
+    /// <summary>Returns the servers other than the leader.</summary>
     internal static async Task<IReadOnlyList<ZooKeeperServer>> FollowersAsync(
         this FaultCluster cluster,
         Random random,
-        CancellationToken hurry
+        CancellationToken endEarly
     )
     {
-        ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
+        ZooKeeperServer leader = await cluster.LeaderAsync(random, endEarly);
         return [.. cluster.ZooKeeper.Servers.Where(server => server != leader)];
     }
 
-    /// <summary>The server's number in the cluster.</summary>
+    /// <summary>The server's zero-based index in the cluster.</summary>
     internal static int NumberOf(this FaultCluster cluster, ZooKeeperServer server) => cluster.ZooKeeper.Servers.ToList().IndexOf(server);
 
-    /// <summary>Breaks servers, leaves them so for a time, and brings them back.</summary>
+    /// <summary>Applies a fault to servers, waits, and brings them back.</summary>
     internal static async Task BreakAsync(
         IReadOnlyList<ZooKeeperServer> servers,
         Func<ZooKeeperServer, Task> fault,
         TimeSpan time,
-        CancellationToken hurry
+        CancellationToken endEarly
     )
     {
         try
         {
             await Task.WhenAll(servers.Select(fault));
-            await Nemesis.HoldAsync(time, hurry);
+            await Nemesis.HoldAsync(time, endEarly);
         }
         finally
         {
@@ -71,8 +71,10 @@ internal static class ServerSteps
         }
     }
 
-    /// <summary>Starts or thaws a server and waits until it serves. If it cannot, because others are not there, it will once they are.</summary>
-    /// <exception cref="InvalidOperationException">It ends whenever it is started.</exception>
+    /// <summary>
+    /// Starts or resumes a server and waits up to a minute until it is serving. Without a quorum, it starts serving later.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The server keeps exiting.</exception>
     internal static async Task BringBackAsync(this ZooKeeperServer server)
     {
         long start = TimeProvider.System.GetTimestamp();
@@ -81,7 +83,7 @@ internal static class ServerSteps
             bool ended = server.HasEnded;
             if (ended && TimeProvider.System.GetElapsedTime(start) > s_return)
             {
-                throw new InvalidOperationException($"ZooKeeper on port {server.Port} ends whenever it is started.\n{server.LogTail()}");
+                throw new InvalidOperationException($"ZooKeeper on port {server.Port} exits every time it is started.\n{server.LogTail()}");
             }
 
             await (
@@ -99,7 +101,7 @@ internal static class ServerSteps
         }
     }
 
-    /// <summary>Kills a server and starts it again, without waiting until it serves.</summary>
+    /// <summary>Kills and restarts a server, without waiting until it is serving.</summary>
     internal static async Task RelaunchAsync(this ZooKeeperServer server)
     {
         await server.StopAsync();

@@ -5,27 +5,27 @@ using LockService.Testing;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Sessions end while the instance that has them lives, and its network is whole.</summary>
+/// <summary>Faults that expire an instance's ZooKeeper sessions while the instance and its network stay healthy.</summary>
 internal static class SessionNemeses
 {
-    /// <summary>Z11: one of them; its waiters lose their places, and whatever it had in flight is open.</summary>
+    /// <summary>Expires one session. Its ephemeral znodes are deleted, and its in-flight requests have an unknown outcome.</summary>
     internal static INemesis ExpireOne { get; } =
-        new Nemesis("expiry of one session", NemesisTarget.Sessions, async (cluster, random, hurry) =>
+        new Nemesis("expiry of one session", NemesisTarget.Sessions, async (cluster, random, endEarly) =>
         {
             IReadOnlyList<StoreSession> sessions = SessionsOf(InstanceNemeses.One(cluster, random));
             if (sessions.Count > 0)
             {
-                await ExpireAsync(cluster, Nemesis.OneOf(random, sessions), hurry);
+                await ExpireAsync(cluster, Nemesis.OneOf(random, sessions), endEarly);
             }
         });
 
-    /// <summary>Z11, N15: all of an instance at once.</summary>
+    /// <summary>Expires all sessions of one instance at once.</summary>
     internal static INemesis ExpireAll { get; } =
-        new Nemesis("expiry of all sessions of an instance", NemesisTarget.Sessions, (cluster, random, hurry) =>
-            Task.WhenAll(SessionsOf(InstanceNemeses.One(cluster, random)).Select(session => ExpireAsync(cluster, session, hurry)))
+        new Nemesis("expiry of all sessions of an instance", NemesisTarget.Sessions, (cluster, random, endEarly) =>
+            Task.WhenAll(SessionsOf(InstanceNemeses.One(cluster, random)).Select(session => ExpireAsync(cluster, session, endEarly)))
         );
 
-    /// <summary>The sessions that an instance uses now.</summary>
+    /// <summary>The instance's current sessions, read from the connect responses on its links.</summary>
     internal static IReadOnlyList<StoreSession> SessionsOf(Instance instance) =>
         [
             .. instance
@@ -35,12 +35,12 @@ internal static class SessionNemeses
                 .DistinctBy(session => session.Id),
         ];
 
-    /// <summary>Ends a session by any server that will do it soon; none does while there is no quorum.</summary>
-    private static async Task ExpireAsync(FaultCluster cluster, StoreSession session, CancellationToken hurry)
+    /// <summary>Expires a session through the first server that responds. Does nothing if there is no quorum.</summary>
+    private static async Task ExpireAsync(FaultCluster cluster, StoreSession session, CancellationToken endEarly)
     {
         foreach (ZooKeeperServer server in cluster.ZooKeeper.Servers.Where(server => server.IsRunning && !server.IsFrozen))
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(hurry);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(endEarly);
             limit.CancelAfter(TimeSpan.FromSeconds(3));
             try
             {
@@ -49,26 +49,26 @@ internal static class SessionNemeses
             }
             catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
             {
-                // This server is broken at the moment.
+                // This server is unavailable. Try the next one.
             }
             catch (InvalidOperationException)
             {
-                // It has ended meanwhile, by itself.
+                // The session has already expired.
                 return;
             }
         }
     }
 }
 
-/// <summary>A session of ZooKeeper as its owner was told of it.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Password">What proves that it is one's own.</param>
+/// <summary>The credentials of a ZooKeeper session.</summary>
+/// <param name="Id">The session id.</param>
+/// <param name="Password">The session password.</param>
 internal sealed record StoreSession(long Id, byte[] Password)
 {
     private const int PasswordLength = 16;
 
-    /// <summary>Reads the first frame of a connection.</summary>
-    /// <returns>Null if there is none yet, or the session was refused.</returns>
+    /// <summary>Parses a connect response.</summary>
+    /// <returns>Null if the response is incomplete or reports an expired session.</returns>
     internal static StoreSession? Parse(byte[] greeting)
     {
         // int length; ConnectResponse: int protocolVersion, int timeOut, long sessionId, buffer passwd.

@@ -6,14 +6,16 @@ using Xunit;
 
 namespace LockService.FaultTests.Nemeses;
 
-/// <summary>Kinds of faults that need tools of the system, or a cluster prepared for them: they are the real thing.</summary>
+/// <summary>Checks the nemeses that rely on system tools (prlimit, strace, libfaketime) or on special server settings.</summary>
+/// <remarks>The kinds that only long fault runs use are tested in the Long category.</remarks>
 [Collection(nameof(ClusterProbe))]
+[Trait("Category", "Integration")]
 public sealed class ToolTests(ClusterProbe probe)
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public async Task A_server_whose_disk_is_full_cannot_write_its_log()
+    public async Task FullOnOne_makes_writes_to_the_transaction_log_fail()
     {
         await using ZooKeeperClient client = probe.Cluster.Client();
         int before = ErrorsOfLogWriters();
@@ -26,7 +28,7 @@ public sealed class ToolTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task A_write_takes_as_long_as_the_disks_of_all_servers()
+    public async Task SlowOnAll_delays_writes()
     {
         await using ZooKeeperClient client = probe.Cluster.Client();
         await probe.StrikeAsync(DiskNemeses.SlowOnAll, () => Eventually.TrueAsync("a write takes long", async () =>
@@ -38,9 +40,10 @@ public sealed class ToolTests(ClusterProbe probe)
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(1)]
     [InlineData(-1)]
-    public async Task A_servers_clock_is_an_hour_off(int hours)
+    public async Task Server_clock_nemesis_shifts_the_clock_by_an_hour(int hours)
     {
         INemesis nemesis = hours > 0 ? ClockNemeses.ServerAhead : ClockNemeses.ServerBehind;
         string[] before = Lines();
@@ -52,33 +55,38 @@ public sealed class ToolTests(ClusterProbe probe)
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public async Task An_instances_clock_is_an_hour_off(int hours)
+    public async Task Instance_clock_nemesis_shifts_the_clock_by_an_hour(int hours)
     {
         INemesis nemesis = hours > 0 ? ClockNemeses.InstanceAhead : ClockNemeses.InstanceBehind;
-        await probe.StrikeAsync(nemesis, () => Eventually.TrueAsync("an instance tells another hour", async () =>
-            {
-                foreach (Instance instance in probe.Cluster.Instances.Where(instance => instance.Process is not null))
+        await probe.StrikeAsync(nemesis, () => Eventually.TrueAsync(
+                "an instance reports the shifted time",
+                async () =>
                 {
-                    try
+                    foreach (Instance instance in probe.Cluster.Instances.Where(instance => instance.Process is not null))
                     {
-                        using HttpResponseMessage answer = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
-                        if (IsOff(answer.Headers.Date?.UtcDateTime, hours))
+                        try
                         {
-                            return true;
+                            using HttpResponseMessage answer = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
+                            if (IsOff(answer.Headers.Date?.UtcDateTime, hours))
+                            {
+                                return true;
+                            }
+                        }
+                        catch (HttpRequestException)
+                        {
+                            // The process is restarting.
                         }
                     }
-                    catch (HttpRequestException)
-                    {
-                        // It is being restarted.
-                    }
-                }
 
-                return false;
-            }));
+                    return false;
+                },
+                TimeSpan.FromMinutes(2)
+            ));
     }
 
     [Fact]
-    public async Task A_server_with_a_limit_of_one_connection_lets_in_no_more()
+    [Trait("Category", "Long")]
+    public async Task OneConnection_makes_a_server_reject_a_second_connection()
     {
         await probe.StrikeAsync(ServerNemeses.OneConnection, () => Eventually.TrueAsync("a server has too many connections", async () =>
             {
@@ -87,13 +95,13 @@ public sealed class ToolTests(ClusterProbe probe)
                     using var first = new System.Net.Sockets.TcpClient();
                     try
                     {
-                        // It stays open, so that the second one finds it there.
+                        // Keep this connection open, so that the next one exceeds the limit.
                         await first.ConnectAsync("127.0.0.1", server.Port);
                         await server.ModeAsync();
                     }
                     catch (System.Net.Sockets.SocketException)
                     {
-                        // The server is being started again.
+                        // The process is restarting.
                     }
                 }
 
@@ -102,21 +110,22 @@ public sealed class ToolTests(ClusterProbe probe)
     }
 
     [Fact]
-    public async Task The_leader_is_elected_anew_when_half_of_the_zxid_is_used_up()
+    [Trait("Category", "Long")]
+    public async Task RollOver_overflows_the_zxid_counter_without_restarting_a_server()
     {
         int[] processes = [.. probe.Cluster.ZooKeeper.Servers.Select(server => server.ProcessId)];
         await Eventually.TrueAsync(
-            "the numbers are used up",
+            "the zxid counter has rolled over",
             async () =>
             {
-                // It gives up after a while, and the next one goes on from there.
+                // One strike gives up after 20 s. The next one continues from the same zxid.
                 await ServerNemeses.RollOver.StrikeAsync(probe.Cluster, new Random(1), CancellationToken.None);
                 return Lines().Any(line => line.Contains("rolled over", StringComparison.Ordinal));
             },
             TimeSpan.FromMinutes(3)
         );
         Assert.Equal(processes, probe.Cluster.ZooKeeper.Servers.Select(server => server.ProcessId));
-        await probe.WholeAsync();
+        await probe.RecoveredAsync();
     }
 
     private static bool IsOff(DateTime? time, int hours)
@@ -125,7 +134,7 @@ public sealed class ToolTests(ClusterProbe probe)
         return offset is { } by && (by - (hours * s_hour)).Duration() < TimeSpan.FromMinutes(10);
     }
 
-    /// <summary>When a line was logged, by the server's clock; null if the line is part of another one.</summary>
+    /// <summary>The timestamp of a server log line, or null for a continuation line.</summary>
     private static DateTime? LoggedAt(string line) =>
         DateTime.TryParse(
             line.Split('[')[0],
@@ -141,7 +150,7 @@ public sealed class ToolTests(ClusterProbe probe)
 
     private string[] Lines() => [.. probe.Cluster.ZooKeeper.Servers.SelectMany(server => server.Log)];
 
-    /// <returns>False if the connection broke meanwhile: a server that cannot write ends.</returns>
+    /// <returns>False if the connection broke, which happens when a server exits because it cannot write.</returns>
     private static async Task<bool> WritesAsync(ZooKeeperClient client)
     {
         try

@@ -3,12 +3,11 @@ using System.Globalization;
 namespace LockService.FaultTests.Nemeses;
 
 /// <summary>
-/// Another wall clock for a process that is started with these variables, by libfaketime. Clocks that measure how much time has
-/// passed are left alone, as when somebody sets a machine's time.
+/// Shifts a child process's wall clock with libfaketime. Monotonic clocks are unaffected, as when an operator sets the system time.
 /// </summary>
 internal static class WallClock
 {
-    /// <summary>The variables for a process whose time of day is off by so much.</summary>
+    /// <summary>Returns the environment variables that shift the wall clock by <paramref name="offset"/>.</summary>
     /// <exception cref="FileNotFoundException">The library is not installed.</exception>
     internal static IReadOnlyList<string> OffBy(TimeSpan offset) =>
         [
@@ -16,11 +15,12 @@ internal static class WallClock
             $"FAKETIME={offset.TotalSeconds.ToString("+0;-0", CultureInfo.InvariantCulture)}",
             "FAKETIME_DONT_FAKE_MONOTONIC=1",
             "NO_FAKE_STAT=1",
-            // It would take a JVM's waits by the monotonic clock for waits by the other one: they end at once, or an hour late.
+            // With this workaround on, libfaketime treats the JVM's monotonic waits as wall-clock waits, which then end immediately or an
+            // hour late.
             "FAKETIME_FORCE_MONOTONIC_FIX=0",
         ];
 
-    /// <summary>Removes what the library has left of a process that was killed.</summary>
+    /// <summary>Deletes the shared memory files that libfaketime leaves behind when its process is killed.</summary>
     internal static void CleanUp(int processId)
     {
         foreach (string name in (string[])[$"faketime_shm_{processId}", $"sem.faketime_sem_{processId}"])

@@ -8,19 +8,29 @@ using LockService.ZooKeeper;
 
 namespace LockService.FaultTests.Reports;
 
-/// <summary>Whether everything is as before when the faults are over: instances serve, nothing is held or waited for, nothing has leaked.</summary>
+/// <summary>
+/// Checks that the system recovers after the faults have ended: all instances serve again, no holders or waiters remain, and no ephemeral
+/// znodes, memory or file descriptors have leaked.
+/// </summary>
 internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
 {
-    /// <summary>Within it every instance is ready and acknowledges writes. None can while ZooKeeper itself answers nobody.</summary>
+    /// <summary>
+    /// The time within which every instance must be ready and acknowledge writes, excluding time in which ZooKeeper itself is unresponsive.
+    /// </summary>
     private static readonly TimeSpan s_service = TimeSpan.FromSeconds(10);
 
-    /// <summary>Twice the longest lease or session, and the sweep of every minute, which finds leases that nobody times.</summary>
+    /// <summary>
+    /// The time within which all leases must be gone: twice the longest lease or session, plus the one-minute interval of the sweep for
+    /// untracked leases.
+    /// </summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(75);
 
-    /// <summary>How long one waits for what should have come, to tell how late it is.</summary>
+    /// <summary>How long to keep waiting beyond these limits, so that the report can say how late the recovery was.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
-    /// <summary>Connections that clients leave open in their pools are no leak; nor is what a loaded runtime keeps for the next load.</summary>
+    /// <summary>
+    /// The growth that does not count as a leak: pooled client connections, and memory that the runtime retains after load.
+    /// </summary>
     private const double Growth = 1.2;
     private const int HandlesOfClients = 60;
     private const long KeptKiB = 64 * 1024;
@@ -28,11 +38,11 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     private readonly List<string> _violations = [];
     private readonly Dictionary<string, double> _figures = [];
 
-    /// <summary>What was found.</summary>
+    /// <summary>Returns the violations and figures collected so far.</summary>
     internal CheckReport Report() => new("convergence", _violations, _figures);
 
-    /// <summary>Makes whole whatever is still broken, although every nemesis should have done that.</summary>
-    internal async Task HealAsync()
+    /// <summary>Undoes any remaining fault. This is a safety net, because every nemesis should have undone its own.</summary>
+    internal async Task RepairAsync()
     {
         foreach (Link link in cluster.Links)
         {
@@ -70,7 +80,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
         );
     }
 
-    /// <summary>Waits until the service has nothing left of what the clients did.</summary>
+    /// <summary>Waits until no holders, waiters or messages of the workloads remain.</summary>
     internal async Task SettleAsync(IReadOnlyList<IWorkload> workloads)
     {
         long begin = clock.GetTimestamp();
@@ -93,8 +103,8 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
         Expect("settled s", clock.GetElapsedTime(begin).TotalSeconds, s_settling.TotalSeconds);
     }
 
-    /// <summary>Looks for what nobody needs any more: ephemeral nodes, memory, handles.</summary>
-    /// <param name="before">What each instance took when nothing was broken yet.</param>
+    /// <summary>Checks for leaked ephemeral znodes, memory and file descriptors.</summary>
+    /// <param name="before">Each instance's footprint before the faults.</param>
     internal async Task LeaveNothingAsync(Footprint[] before)
     {
         string[] orphans = [];
@@ -125,23 +135,31 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     private static bool HasGrown(Footprint then, Footprint now) =>
         now.Handles > (then.Handles * Growth) + HandlesOfClients || now.ResidentKiB > (then.ResidentKiB * Growth) + KeptKiB;
 
-    /// <summary>On a slow machine clients have opened many connections; they close idle ones after a minute. What has leaked does not go.</summary>
+    /// <summary>
+    /// Waits for the footprint to shrink, and returns it. Clients close their idle connections after a minute, whereas a leak stays.
+    /// </summary>
     private static async Task<Footprint> SettledAsync(Instance instance, Footprint then)
     {
         Footprint now = Footprint.Of(instance);
         try
         {
-            await Eventually.TrueAsync("it is as small as before", () => !HasGrown(then, now = Footprint.Of(instance)), s_patience);
+            await Eventually.TrueAsync(
+                "the footprint is back to its earlier size",
+                () => !HasGrown(then, now = Footprint.Of(instance)),
+                s_patience
+            );
         }
         catch (TimeoutException)
         {
-            // The caller tells of it.
+            // The caller reports the growth.
         }
 
         return now;
     }
 
-    /// <summary>Places that belong to the session of no instance. Those and the instances' own nodes are all that is ephemeral.</summary>
+    /// <summary>
+    /// Returns the znodes in <c>places</c> whose session has no znode in <c>instances</c>. These two folders hold all ephemeral znodes.
+    /// </summary>
     private async Task<string[]> OrphansAsync()
     {
         await using ZooKeeperClient client = cluster.Client();

@@ -3,42 +3,42 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Reports;
 
-/// <summary>What a run found.</summary>
+/// <summary>The results of a fault run.</summary>
 internal sealed record FaultReport
 {
     internal required int Seed { get; init; }
 
-    /// <summary>The store that was broken, with its version.</summary>
+    /// <summary>The store under test, with its version.</summary>
     internal required string Store { get; init; }
 
-    /// <summary>How long faults struck.</summary>
+    /// <summary>How long faults were injected.</summary>
     internal required TimeSpan Faulty { get; init; }
 
-    /// <summary>How often instances were killed.</summary>
+    /// <summary>The number of instance kills.</summary>
     internal required int Kills { get; init; }
 
     /// <summary>Operations by workload.</summary>
     internal required IReadOnlyDictionary<string, long> Operations { get; init; }
 
-    /// <summary>Writes of the pulse that were acknowledged; they are not among the operations.</summary>
+    /// <summary>The number of acknowledged <see cref="Pulse"/> writes, which are not counted as operations.</summary>
     internal required long Pulses { get; init; }
 
-    /// <summary>How many requests went through sockets, repetitions among them, and how many sockets were opened for that.</summary>
+    /// <summary>The number of requests sent over WebSockets, including retries, and the number of WebSockets opened.</summary>
     internal required (long Requests, int Opened) Sockets { get; init; }
 
-    /// <summary>How long ZooKeeper was silent, each time that nothing was broken: what the machine did by itself.</summary>
+    /// <summary>The durations of ZooKeeper stalls that no fault explains.</summary>
     internal required IReadOnlyList<TimeSpan> Silences { get; init; }
 
-    /// <summary>Operations whose outcome was open at some time, by workload and by how it was settled.</summary>
+    /// <summary>The number of operations that had an unknown outcome at some point, by workload and by resolution.</summary>
     internal required IReadOnlyDictionary<string, IReadOnlyDictionary<string, int>> Unknown { get; init; }
 
-    /// <summary>The faults, and what they did to those who write.</summary>
+    /// <summary>The faults, with their effect on write availability.</summary>
     internal required IReadOnlyList<Recovery> Recoveries { get; init; }
 
-    /// <summary>What the checkers found.</summary>
+    /// <summary>The checkers' reports.</summary>
     internal required IReadOnlyList<CheckReport> Reports { get; init; }
 
-    /// <summary>All broken promises.</summary>
+    /// <summary>The violations from all checkers.</summary>
     internal IReadOnlyList<string> Violations =>
         [.. Reports.SelectMany(report => report.Violations.Select(violation => $"{report.Checker}: {violation}"))];
 
@@ -54,9 +54,9 @@ internal sealed record FaultReport
             $"Operations: {string.Join(", ", Operations.Select(o => $"{o.Key} {o.Value}"))}; besides {Pulses} writes that measure the service."
         );
         yield return Goals.Text($"Instances were killed {Kills} times.");
-        yield return Goals.Text($"Through sockets: {Sockets.Requests} requests; {Sockets.Opened} sockets were opened for them.");
+        yield return Goals.Text($"WebSockets: {Sockets.Requests} requests on {Sockets.Opened} connections.");
         yield return Goals.Text(
-            $"ZooKeeper was silent though nothing was broken: {Silences.Count} times, {Silences.Sum(s => s.TotalMilliseconds):0} ms in all, {Silences.Select(s => s.TotalMilliseconds).DefaultIfEmpty().Max():0} ms at most."
+            $"ZooKeeper stalls without a fault: {Silences.Count}, {Silences.Sum(s => s.TotalMilliseconds):0} ms in total, longest {Silences.Select(s => s.TotalMilliseconds).DefaultIfEmpty().Max():0} ms."
         );
         foreach ((string workload, IReadOnlyDictionary<string, int> settled) in Unknown)
         {
@@ -71,7 +71,7 @@ internal sealed record FaultReport
         }
 
         yield return "";
-        yield return "Fault | times | alone | no write by anybody, p50 ms | p99 ms | all instances write again after, p50 ms | p99 ms";
+        yield return "Fault | count | alone | write outage, p50 ms | p99 ms | recovery of all instances, p50 ms | p99 ms";
         yield return "--- | --: | --: | --: | --: | --: | --:";
         foreach (
             IGrouping<(NemesisTarget Target, string Kind), Recovery> same in Recoveries
@@ -83,7 +83,7 @@ internal sealed record FaultReport
         }
 
         yield return Row("all", Recoveries);
-        yield return "Times are of the faults that struck alone, if there were any, otherwise of all.";
+        yield return "Times cover the faults that ran alone, or all faults of a kind if none ran alone.";
         yield return "";
         foreach (string line in Goals.Lines(this))
         {

@@ -3,10 +3,10 @@ using LockService.FaultTests.Clusters;
 
 namespace LockService.FaultTests.Reports;
 
-/// <summary>What a process of the service takes, as Linux tells it.</summary>
-/// <param name="ResidentKiB">Memory in KiB.</param>
-/// <param name="Handles">Open file descriptors, sockets among them.</param>
-/// <param name="Threads">Its threads.</param>
+/// <summary>The resource usage of an instance's process, from <c>/proc</c>.</summary>
+/// <param name="ResidentKiB">Resident memory, in KiB.</param>
+/// <param name="Handles">The number of open file descriptors, including sockets.</param>
+/// <param name="Threads">The number of threads.</param>
 internal readonly record struct Footprint(long ResidentKiB, int Handles, int Threads)
 {
     internal static Footprint Of(Instance instance)

@@ -6,30 +6,33 @@ using LockService.FaultTests.Nemeses;
 
 namespace LockService.FaultTests.Reports;
 
-/// <summary>Writes through each instance all the time, to know when there is service again after a fault.</summary>
+/// <summary>Continuously increments a counter through each instance, to measure write availability during and after faults.</summary>
 internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start)
 {
-    /// <summary>So many writes may wait for their answers at each instance, so that one that is never answered does not hide the next.</summary>
+    /// <summary>The number of concurrent writers per instance, so that one hanging request does not hide a recovery.</summary>
     private const int AtOnce = 4;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>A write is tried every 20 ms and takes some milliseconds.</summary>
+    /// <summary>A gap this long counts as a stall. Normally a write starts every 20 ms and takes a few milliseconds.</summary>
     private static readonly TimeSpan s_stall = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan s_longestRecovery = TimeSpan.FromSeconds(20);
     private readonly long[] _last = new long[cluster.Instances.Count];
     private readonly ConcurrentQueue<TimeSpan>[] _written = [.. cluster.Instances.Select(_ => new ConcurrentQueue<TimeSpan>())];
 
-    /// <summary>Writes that were acknowledged.</summary>
+    /// <summary>The number of acknowledged writes.</summary>
     internal long Written => _written.Sum(times => (long)times.Count);
 
-    /// <summary>Writes until told to stop.</summary>
+    /// <summary>Writes until cancelled.</summary>
     internal Task RunAsync(CancellationToken stop) =>
         Task.WhenAll(cluster.Instances.SelectMany(instance => Enumerable.Range(0, AtOnce).Select(_ => WriteAsync(instance, stop))));
 
-    /// <summary>Waits until each instance has acknowledged a write after a moment, but not for ever: that it took longer is for the report.</summary>
+    /// <summary>
+    /// Waits until every instance has acknowledged a write after <paramref name="since"/>. It gives up after 20 s; the report then shows
+    /// the slow recovery.
+    /// </summary>
     internal async Task AllWriteAsync(TimeSpan since)
     {
         while (clock.GetElapsedTime(start) - since < s_longestRecovery && _last.Any(ticks => ticks < since.Ticks))
@@ -47,7 +50,7 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
                 .Where(pair => pair.Second - pair.First > s_stall),
         ];
 
-    /// <summary>What each fault did to those who write.</summary>
+    /// <summary>Computes each fault's effect on write availability.</summary>
     internal IReadOnlyList<Recovery> After(IEnumerable<Fault> faults)
     {
         TimeSpan[][] each = [.. _written.Select(times => times.Order().ToArray())];
@@ -109,17 +112,19 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
             }
             catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
             {
-                // No service there, which is what this measures.
+                // The failure shows up as a gap in the acknowledged writes.
             }
         }
     }
 }
 
-/// <summary>What a fault did to those who write.</summary>
-/// <param name="Fault">Which.</param>
+/// <summary>A fault's effect on write availability.</summary>
+/// <param name="Fault">The fault.</param>
 /// <param name="Silence">
-/// How long nobody could write: the longest time without an acknowledged write that began while it lasted, or, if it ended all service, the time
-/// from its end to the first one. Null: nobody wrote any more.
+/// The longest gap between acknowledged writes that began during the fault. For a fault that stops the whole service, the time from its end
+/// to the first write. Null if no write followed.
 /// </param>
-/// <param name="UntilAllWrite">How long after its end each instance had acknowledged a write; null: one never did.</param>
+/// <param name="UntilAllWrite">
+/// The time from the fault's end until every instance had acknowledged a write, or null if one never did.
+/// </param>
 internal sealed record Recovery(Fault Fault, TimeSpan? Silence, TimeSpan? UntilAllWrite);

@@ -8,22 +8,25 @@ using LockService.ZooKeeper;
 namespace LockService.FaultTests.Reports;
 
 /// <summary>
-/// Writes to ZooKeeper all the time, past the service and all links, to know when ZooKeeper itself, or the machine, was too slow for anybody to be
-/// served: see <see cref="FaultTimeline.Silences"/>.
+/// Continuously writes directly to ZooKeeper, bypassing the service and the links. This distinguishes stalls of ZooKeeper or the machine
+/// from stalls of the service. See <see cref="FaultTimeline.Silences"/>.
 /// </summary>
 internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long start)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Then another connection is tried, as its server may be the one that is broken.</summary>
+    /// <summary>After this timeout a new client is created, because the current server may be the faulty one.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>A write is tried every 20 ms and takes some milliseconds. A lease that ends takes two, and some reads, of the second it may take.</summary>
+    /// <summary>
+    /// A gap this long counts as a silence. Normally a write takes a few milliseconds, and expiring a lease needs two writes and some reads
+    /// within its one-second limit.
+    /// </summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentQueue<TimeSpan> _written = new();
 
-    /// <summary>Writes until told to stop.</summary>
+    /// <summary>Writes until cancelled.</summary>
     internal async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -35,16 +38,18 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
             }
             catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
             {
-                // No service there, which is what this measures.
+                // The failure shows up as a gap in the acknowledged writes.
             }
         }
     }
 
-    /// <summary>When no write was acknowledged for long.</summary>
+    /// <summary>The intervals in which no write was acknowledged.</summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Silences() =>
         [.. _written.Zip(_written.Skip(1)).Where(pair => pair.Second - pair.First > s_silence)];
 
-    /// <summary>For how much of a time that was so. Waits for the next write, with which a silence becomes known.</summary>
+    /// <summary>
+    /// Returns how much of an interval was silent. It first waits for a later write, because a silence is only recorded when it ends.
+    /// </summary>
     internal async Task<TimeSpan> SilentAsync(long begin, TimeSpan length)
     {
         TimeSpan from = clock.GetElapsedTime(start, begin);

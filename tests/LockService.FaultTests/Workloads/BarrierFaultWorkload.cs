@@ -7,7 +7,9 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Participants who meet at a few barriers: some have little time, some hang up, some insist under a key, through several instances at once now and then.</summary>
+/// <summary>
+/// The barrier workload. Participants time out, disconnect, or retry with an idempotency key, sometimes at two instances at once.
+/// </summary>
 internal sealed class BarrierFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Barriers = 4;
@@ -105,7 +107,7 @@ internal sealed class BarrierFaultWorkload(ServiceCaller caller, long start, int
             {
                 Outcome =
                     through.Length > 0 ? CallOutcome.Done
-                    : outcomes.All(outcome => outcome == CallOutcome.Refused) ? CallOutcome.Refused
+                    : outcomes.All(outcome => outcome == CallOutcome.Rejected) ? CallOutcome.Rejected
                     : CallOutcome.Unknown,
                 Passages =
                 [
@@ -122,9 +124,9 @@ internal sealed class BarrierFaultWorkload(ServiceCaller caller, long start, int
         if (settled.Any(one => one.WasOpen) || outcomes.Contains(CallOutcome.Unknown))
         {
             _unknown.AddOrUpdate(
-                through.Length > 0 ? "repeated, done"
-                    : outcomes.Contains(CallOutcome.Unknown) ? "left open"
-                    : "repeated, refused",
+                through.Length > 0 ? "retried, applied"
+                    : outcomes.Contains(CallOutcome.Unknown) ? "unresolved"
+                    : "retried, rejected",
                 1,
                 (_, count) => count + 1
             );

@@ -4,10 +4,13 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Sends commands: some once and without a key, others under keys until it is known what became of them. Counts those that were open meanwhile.</summary>
-/// <param name="caller">The way to the instances.</param>
-/// <param name="scope">Begins the keys, which no other client of this run may have.</param>
-/// <param name="start">When the run's history begins, as a timestamp.</param>
+/// <summary>
+/// Sends a workload's commands, either once without an idempotency key or with a key and retries. It counts the commands that had an
+/// unknown outcome.
+/// </summary>
+/// <param name="caller">Sends the requests to the instances.</param>
+/// <param name="scope">The prefix of the idempotency keys. It must be unique within the run.</param>
+/// <param name="start">The run's start timestamp, which is time zero of its histories.</param>
 internal sealed class Commands(ServiceCaller caller, string scope, long start)
 {
     private readonly ConcurrentDictionary<string, int> _unknown = new();
@@ -20,14 +23,14 @@ internal sealed class Commands(ServiceCaller caller, string scope, long start)
     internal IReadOnlyDictionary<string, int> Unknown => _unknown;
 
     /// <summary>Sends a command.</summary>
-    /// <param name="random">Chooses the instance, and in one of four cases that there is no key.</param>
-    /// <param name="command">What to send.</param>
-    /// <param name="giveUp">When to leave it open.</param>
-    /// <param name="wait">How long the service is to wait before it answers.</param>
-    /// <param name="refusals">The statuses, beside 503, which say that it was not done.</param>
+    /// <param name="random">Chooses the instance, and omits the idempotency key in a quarter of the commands.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
+    /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
+    /// <param name="refusals">The status codes, besides 408 and 503, that are valid rejections of this command.</param>
     /// <returns>
-    /// The outcome with the answer. It is unknown if the command was refused only after an attempt without an answer: a copy may still be on its way. There is no
-    /// answer if it told nothing.
+    /// The outcome, and the response if it is a success or one of the <paramref name="refusals"/>. A rejection after an attempt with an
+    /// unknown outcome counts as unknown, because that attempt may still be applied.
     /// </returns>
     internal async Task<(CallOutcome Outcome, Reply? Reply)> AskAsync(
         Random random,
@@ -51,13 +54,13 @@ internal sealed class Commands(ServiceCaller caller, string scope, long start)
         }
 
         CallOutcome outcome = caller.Judge(settled.Reply, command, refusals);
-        outcome = settled.WasOpen && outcome == CallOutcome.Refused ? CallOutcome.Unknown : outcome;
+        outcome = settled.WasOpen && outcome == CallOutcome.Rejected ? CallOutcome.Unknown : outcome;
         if (settled.WasOpen || outcome == CallOutcome.Unknown)
         {
-            _unknown.AddOrUpdate(outcome == CallOutcome.Done ? "repeated, done" : "left open", 1, (_, count) => count + 1);
+            _unknown.AddOrUpdate(outcome == CallOutcome.Done ? "retried, applied" : "unresolved", 1, (_, count) => count + 1);
         }
 
-        bool tells = outcome == CallOutcome.Done || (outcome == CallOutcome.Refused && refusals.Contains((int)settled.Reply!.Status));
+        bool tells = outcome == CallOutcome.Done || (outcome == CallOutcome.Rejected && refusals.Contains((int)settled.Reply!.Status));
         return (outcome, tells ? settled.Reply : null);
     }
 }

@@ -6,14 +6,17 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Callers who put, replace, roll back, remove and read configuration keys, and watchers who follow the same keys by long polls, all through any instance.</summary>
+/// <summary>
+/// The configuration workload. Clients put, replace, roll back, remove and read keys through random instances, while watchers follow the
+/// keys by long poll.
+/// </summary>
 internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Keys = 3;
     private const int Workers = 8;
     private const int Watchers = 3;
 
-    /// <summary>Behind so many requests another key takes its place: an order of all of one key is looked for.</summary>
+    /// <summary>Switch to a new key after this many requests, to keep the linearizability search for each key tractable.</summary>
     private const int RequestsOfAKey = 150;
 
     private readonly Commands _commands = new(caller, "config", start);
@@ -39,7 +42,7 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
         ]);
     }
 
-    /// <summary>Each watcher looks once more at what it has followed.</summary>
+    /// <summary>Reads each key's final state, and lets every watcher poll its keys once more.</summary>
     public async Task<bool> HasSettledAsync()
     {
         foreach (string key in _present.Keys.Select(one => one.Key).Distinct())
@@ -80,21 +83,21 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
                 7 when before is { Version: > 1 } => ConfigCall.RollBack,
                 _ => ConfigCall.Read,
             };
-            if (await (call == ConfigCall.Read ? ReadAsync(key, random) : ChangeAsync(key, call, before, random, giveUp)) is { } told)
+            if (await (call == ConfigCall.Read ? ReadAsync(key, random) : ChangeAsync(key, call, before, random, giveUp)) is { } recorded)
             {
-                known[key] = told;
+                known[key] = recorded;
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(random.Next(100, 600)), TimeProvider.System, CancellationToken.None);
         }
     }
 
-    /// <returns>The key as it was; null if nobody told.</returns>
+    /// <returns>The recorded read, or null if it failed.</returns>
     private async Task<ConfigOperation?> ReadAsync(string key, Random random)
     {
         TimeSpan invoked = _commands.Now;
         Reply? reply = await caller.GetAsync(random.Next(caller.Count), PathOf(key));
-        if (reply?.Status != HttpStatusCode.NotFound && caller.Judge(reply, $"A look at {key}") != CallOutcome.Done)
+        if (reply?.Status != HttpStatusCode.NotFound && caller.Judge(reply, $"A read of {key}") != CallOutcome.Done)
         {
             return null;
         }
@@ -114,7 +117,7 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
         );
     }
 
-    /// <returns>The key as it was left; null if that is not known, or not all of it.</returns>
+    /// <returns>The recorded write if it reveals the key's new version and body, otherwise null.</returns>
     private async Task<ConfigOperation?> ChangeAsync(
         string key,
         ConfigCall call,
@@ -135,13 +138,13 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
         };
         TimeSpan invoked = _commands.Now;
         (CallOutcome outcome, Reply? reply) = await _commands.AskAsync(random, command, giveUp, refusals: [404, 412]);
-        if (outcome == CallOutcome.Refused && reply is null)
+        if (outcome == CallOutcome.Rejected && reply is null)
         {
             return null;
         }
 
         bool tellsState = outcome == CallOutcome.Done && call != ConfigCall.Remove;
-        ConfigOperation told = Add(
+        ConfigOperation recorded = Add(
             new ConfigOperation
             {
                 Key = key,
@@ -156,7 +159,7 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
                 KnownBody = call == ConfigCall.Replace ? before!.Body : "",
             }
         );
-        return tellsState && call != ConfigCall.RollBack ? told : null;
+        return tellsState && call != ConfigCall.RollBack ? recorded : null;
     }
 
     private ConfigOperation Add(ConfigOperation operation)
@@ -174,7 +177,7 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
         }
     }
 
-    /// <returns>Whether there was an answer.</returns>
+    /// <returns>Whether the poll succeeded.</returns>
     private async Task<bool> PollAsync(string watcher, string key, int instance, TimeSpan wait)
     {
         long known = _present.GetValueOrDefault((watcher, key));

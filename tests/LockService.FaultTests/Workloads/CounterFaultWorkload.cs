@@ -7,8 +7,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Clients who add one to counters: some under keys, again and again until they know that it is done, through several instances at once now and
-/// then; others, on other counters, once and without a key. All of them read, too.
+/// The counter workload. Some counters are incremented with idempotency keys and retries, occasionally at two instances at once. Others are
+/// incremented once without a key. All clients also read.
 /// </summary>
 internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
@@ -95,13 +95,13 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         CallOutcome[] outcomes = [.. settled.Select(one => caller.Judge(one.Reply, operation))];
         Reply[] done = [.. settled.Zip(outcomes).Where(one => one.Second == CallOutcome.Done).Select(one => one.First.Reply!)];
         bool isDone = done.Length > 0;
-        bool isRefused = outcomes.All(outcome => outcome == CallOutcome.Refused);
+        bool isRefused = outcomes.All(outcome => outcome == CallOutcome.Rejected);
         _history.Add(
             operation with
             {
                 Outcome =
                     isDone ? CallOutcome.Done
-                    : isRefused ? CallOutcome.Refused
+                    : isRefused ? CallOutcome.Rejected
                     : CallOutcome.Unknown,
                 Values = [.. done.Select(reply => reply.Number("value"))],
             }
@@ -109,9 +109,9 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         if (settled.Any(one => one.WasOpen))
         {
             Count(
-                isDone ? "repeated, done"
-                : isRefused ? "repeated, refused"
-                : "left open"
+                isDone ? "retried, applied"
+                : isRefused ? "retried, rejected"
+                : "unresolved"
             );
         }
     }
@@ -125,17 +125,17 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         _history.Add(operation with { Outcome = outcome, Values = outcome == CallOutcome.Done ? [reply!.Number("value")] : [] });
         if (outcome == CallOutcome.Unknown)
         {
-            Count("left open");
+            Count("unresolved");
         }
     }
 
-    /// <returns>Null if nobody could tell.</returns>
+    /// <returns>The value, or null if the read failed.</returns>
     private async Task<long?> ReadAsync(int instance, string name)
     {
         TimeSpan invoked = _history.Now;
         Reply? reply = await caller.GetAsync(instance, $"/v1/counters/{name}");
         CounterOperation operation = Operation(name, invoked) with { IsRead = true };
-        // One that does not exist yet has 0.
+        // A missing counter counts as 0.
         long? value =
             reply?.Status == HttpStatusCode.NotFound ? 0
             : caller.Judge(reply, operation) == CallOutcome.Done ? reply!.Number("value")

@@ -8,15 +8,17 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Candidates of a few elections, each campaign under a name of its own: they proclaim values that begin with that name, and resign in favour of others.
-/// Onlookers read who leads.
+/// The election workload. Each campaign uses a unique candidate name. Leaders proclaim values that start with their name and resign in
+/// favour of other candidates, while observers read the current leader.
 /// </summary>
 internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Elections = 3;
     private const int Candidates = 10;
 
-    /// <summary>Behind a named successor that has gone its reservation must end first, and any candidate may stand before the next one.</summary>
+    /// <summary>
+    /// Overshoot is not limited here, because a named successor that has disappeared can legitimately delay the next grant.
+    /// </summary>
     private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
 
     private readonly LockHistory _history = new(start);
@@ -138,7 +140,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         switch (random.Next(20))
         {
             case 0:
-                // It vanishes.
+                // The holder vanishes without releasing.
                 return;
             case 1:
                 await Task.Delay(elected.Ttl + Between(random, 0, 500), TimeProvider.System);
@@ -153,7 +155,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         await AskAsync(Later(LockCall.Release), "resign", new { leaseId = elected.LeaseId, successor }, default, 410);
     }
 
-    /// <summary>Sends a command, and records it as if it were one to a lock.</summary>
+    /// <summary>Sends a command, and records it as a lock operation so that the lock checkers apply.</summary>
     private async Task<LockOperation> AskAsync(LockOperation asked, string verb, object body, TimeSpan wait, params int[] refusals)
     {
         Reply? reply = await caller.PostAsync(
@@ -164,15 +166,15 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             wait,
             hangUp: CancellationToken.None
         );
-        LockOperation told = asked with
+        LockOperation recorded = asked with
         {
             Completed = _history.Now,
             Status = (int)(reply?.Status ?? 0),
             Outcome = caller.Judge(reply, asked, refusals),
         };
-        if (told.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
+        if (recorded.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
         {
-            told = told with
+            recorded = recorded with
             {
                 LeaseId = reply.Text("leaseId"),
                 Token = reply.Number("term"),
@@ -181,11 +183,11 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             };
         }
 
-        _history.Add(told);
-        return told;
+        _history.Add(recorded);
+        return recorded;
     }
 
-    /// <summary>Asks one instance after the other who leads; every other time it waits for a later term than the last one.</summary>
+    /// <summary>Reads the leader from each instance in turn. Every second read is a long poll for a later term.</summary>
     private async Task LookAsync(int election, CancellationToken stop)
     {
         long term = 0;
@@ -212,7 +214,10 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         }
     }
 
-    /// <summary>Terms never fall for one who asks again, a leader's value is its own, and whoever was told that it was not elected was never seen leading.</summary>
+    /// <summary>
+    /// Checks that an observer's term never decreases, that each leader has its own value, and that a candidate whose campaign was rejected
+    /// is never seen as the leader.
+    /// </summary>
     private CheckReport CheckSightings()
     {
         HashSet<string> refused =
@@ -229,12 +234,12 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
 
             if (seen.Value != seen.Candidate && !seen.Value.StartsWith(seen.Candidate + "/", StringComparison.Ordinal))
             {
-                violations.Add($"A leader had the value of another one: {seen}.");
+                violations.Add($"A leader had another candidate's value: {seen}.");
             }
 
             if (refused.Contains(seen.Candidate))
             {
-                violations.Add($"A candidate led that was told that it was not elected: {seen}.");
+                violations.Add($"A candidate was the leader although its campaign was rejected: {seen}.");
             }
         }
 
@@ -248,9 +253,9 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
     private static TimeSpan Between(Random random, int least, int most) => TimeSpan.FromMilliseconds(random.Next(least, most));
 
     /// <param name="Election">The election.</param>
-    /// <param name="Candidate">Who led.</param>
-    /// <param name="Value">With which value.</param>
-    /// <param name="TermBefore">The term that the same onlooker saw before.</param>
+    /// <param name="Candidate">The observed leader.</param>
+    /// <param name="Value">The leader's value.</param>
+    /// <param name="TermBefore">The term in the same observer's previous sighting.</param>
     /// <param name="Term">The term.</param>
     private sealed record Sighting(string Election, string Candidate, string Value, long TermBefore, long Term);
 }

@@ -6,8 +6,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Processes that share the work of a few groups: they ask for it and give it up as they are told, leave, restart under the same name, or vanish. Onlookers
-/// read who is there.
+/// The group workload. Members take and return partitions, and then leave, crash, or restart under the same name, while observers read the
+/// membership.
 /// </summary>
 internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
@@ -23,7 +23,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
 
     public long Operations => caller.Operations;
 
-    public IReadOnlyDictionary<string, int> Unknown => new Dictionary<string, int> { ["left open"] = _open };
+    public IReadOnlyDictionary<string, int> Unknown => new Dictionary<string, int> { ["unresolved"] = _open };
 
     public Task RunAsync(CancellationToken stop) =>
         Task.WhenAll([
@@ -96,7 +96,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         }
     }
 
-    /// <summary>Asks for work until the process ends, or its lease is lost.</summary>
+    /// <summary>Polls for the assignment until the member stops or loses its lease.</summary>
     private async Task WorkAsync(WorkingMember member, string path, string leaseId, Random random, CancellationTokenSource end)
     {
         object[] released = [];
@@ -150,7 +150,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         }
     }
 
-    /// <summary>Looks who is there, and whether the generation falls.</summary>
+    /// <summary>Polls the group, and checks that its generation never decreases.</summary>
     private async Task LookAsync(string path, CancellationToken stop)
     {
         long generation = 0;
@@ -171,7 +171,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         }
     }
 
-    /// <returns>The answer if it was done; null otherwise, and the process ends if its lease is lost.</returns>
+    /// <returns>The response on success, otherwise null. If the lease is lost, <paramref name="end"/> is cancelled.</returns>
     private async Task<Reply?> AskAsync(Random random, string path, object body, CancellationTokenSource? end = null, int waitMs = 0)
     {
         Reply? reply = await caller.PostAsync(random.Next(caller.Count), path, body, wait: TimeSpan.FromMilliseconds(waitMs));

@@ -3,25 +3,27 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Clients of one kind, who use the service whatever happens to it, and know afterwards what it owed them.</summary>
+/// <summary>The clients of one primitive, which keep working during faults, and the checks on their history.</summary>
 internal interface IWorkload
 {
-    /// <summary>For the report: "locks".</summary>
+    /// <summary>The name in the report, such as "locks".</summary>
     string Name { get; }
 
-    /// <summary>Operations so far: requests that a client made, a repetition under the same key not counted again.</summary>
+    /// <summary>The number of requests so far, excluding retries.</summary>
     long Operations { get; }
 
-    /// <summary>Operations whose outcome was open at some time, by how it was settled: "repeated, done", "read back", "left open".</summary>
+    /// <summary>
+    /// The number of operations that had an unknown outcome at some point, by resolution, such as "retried, applied" or "unresolved".
+    /// </summary>
     IReadOnlyDictionary<string, int> Unknown { get; }
 
-    /// <summary>Works until it is told to stop, and then until everything that it began has an end.</summary>
+    /// <summary>Runs the clients until cancelled, and then waits for their outstanding operations.</summary>
     Task RunAsync(CancellationToken stop);
 
-    /// <summary>Whether nothing that it did is left in the service: no holder, no waiter, no message. Asked once all faults are over.</summary>
+    /// <summary>Whether none of the workload's holders, waiters or messages remain. Polled after the faults have ended.</summary>
     Task<bool> HasSettledAsync();
 
-    /// <summary>Checks what it saw, when it has settled.</summary>
-    /// <param name="faults">What happened meanwhile, for promises that allow for outages.</param>
+    /// <summary>Checks the history. Called after the workload has settled.</summary>
+    /// <param name="faults">The faults that occurred, for guarantees that are relaxed during outages.</param>
     IReadOnlyList<CheckReport> Check(FaultTimeline faults);
 }

@@ -9,15 +9,18 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Three machines have the same crontab, with <c>lockctl run --once-per</c>. Their clocks are half a minute apart, each from the next. So they try one after the other, and
-/// when the last one does the first one's job is long done. Some are killed at any moment.
+/// Simulates three machines that run the same cron jobs with <c>lockctl run --once-per</c>. Their wall clocks are 30 s apart, so for the
+/// long periods a job has finished before the next machine tries it. Some <c>lockctl</c> processes are killed at random moments.
 /// </summary>
 internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start, int seed) : IWorkload
 {
     private const int Machines = FaultCluster.Size;
     private const int Killed = 128 + 9;
 
-    /// <summary>Writes down who is at work, and when, by the clock that all processes of the machine share.</summary>
+    /// <summary>
+    /// The job's script. It logs its progress with the system uptime, which is the same for all processes and is not shifted by
+    /// libfaketime.
+    /// </summary>
     private const string Job = """
         note() { read -r now rest < /proc/uptime; echo "$caller $now $1" >> "$0"; }
         caller=$1
@@ -25,15 +28,18 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         note done
         """;
 
-    /// <summary>By how much a lock with a minimum hold may open too early after faults, and a little more.</summary>
-    private static readonly TimeSpan s_early = TimeSpan.FromSeconds(1.6);
+    /// <summary>The tolerance for a minimum hold time that ends early after faults.</summary>
+    private static readonly TimeSpan s_early = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How much too late: by a minute after a crash, and by the time for which no instance ran. The time for which ZooKeeper was silent comes on top, as for leases.</summary>
+    /// <summary>
+    /// The tolerance for a minimum hold time that ends late because of instance crashes. Time in which ZooKeeper was unresponsive is added
+    /// separately.
+    /// </summary>
     private static readonly TimeSpan s_late = TimeSpan.FromMinutes(3);
 
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(30);
 
-    /// <summary>The periods of the jobs, each with how far apart the machines try: for the short ones at nearly the same time.</summary>
+    /// <summary>Each job's period, and the offset between the machines' attempts. Short jobs are attempted almost simultaneously.</summary>
     private static readonly (TimeSpan Period, TimeSpan Apart)[] s_jobs =
     [
         .. Enumerable.Repeat((TimeSpan.FromSeconds(40), TimeSpan.FromSeconds(1)), 2),
@@ -161,7 +167,7 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
             };
     }
 
-    /// <summary>How long the machine has been up, as the first number of the file of that name tells.</summary>
+    /// <summary>Parses an uptime in the format of <c>/proc/uptime</c>.</summary>
     private static TimeSpan Uptime(string text) => TimeSpan.FromSeconds(double.Parse(text.Split(' ')[0], CultureInfo.InvariantCulture));
 
     [GeneratedRegex(@" was run by (?<name>\S+)\.$", RegexOptions.Multiline)]

@@ -3,10 +3,11 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>
-/// How late a lease may end: by a second while instances and a quorum run. Instances that come back count a lease from then on, so that one which was
-/// running during a fault may last once more. For as long as ZooKeeper itself answered nobody, whatever the cause, nobody can have been granted the lock.
-/// </summary>
+/// <summary>Computes how late a lease may expire (its overshoot).</summary>
+/// <remarks>
+/// The limit is one second, plus any time in which ZooKeeper was unresponsive. After an outage instances restart the TTL, so a lease that
+/// overlapped a fault may also last one full TTL beyond the recovery.
+/// </remarks>
 internal static class LeaseAllowance
 {
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(1);
@@ -21,7 +22,7 @@ internal static class LeaseAllowance
             return new OvershootLimit(onceMore > most ? onceMore : most, AllowsForFaults: ends.Length > 0 || silent > TimeSpan.Zero);
         };
 
-    /// <summary>How much of a time lies in silences.</summary>
+    /// <summary>Returns how much of the interval overlaps the silences.</summary>
     internal static TimeSpan Silent(IEnumerable<(TimeSpan From, TimeSpan To)> silences, TimeSpan from, TimeSpan to) =>
         new(
             silences

@@ -4,12 +4,12 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Clients of single locks, of all manners; see <see cref="LockWorkload"/>.</summary>
+/// <summary>The single-lock workload. See <see cref="LockWorkload"/> for the clients' behaviour.</summary>
 internal sealed class LockFaultWorkload : IWorkload
 {
     /// <summary>
-    /// Waiters lose their places with their instances' sessions, and are told nothing when connections break. Beyond this share the order of the
-    /// others would say little.
+    /// The fraction of waiters that the FIFO check may skip because faults left their outcome unknown. Above it, the check would prove
+    /// little.
     /// </summary>
     private const double MostExcluded = 0.5;
 
@@ -65,11 +65,11 @@ internal sealed class LockFaultWorkload : IWorkload
             Answers(_caller),
         ];
 
-    /// <summary>What no client of this way to the service should ever have been told.</summary>
+    /// <summary>Reports the responses that violated the API contract.</summary>
     internal static CheckReport Answers(ServiceCaller caller) =>
         new("answers", caller.Unexpected, new Dictionary<string, double> { ["operations"] = caller.Operations });
 
-    /// <summary>Whether nobody has or waits for any of the locks.</summary>
+    /// <summary>Whether all the locks have no holders and no waiters.</summary>
     internal static async Task<bool> AreFreeAsync(ServiceCaller caller, IEnumerable<string> names)
     {
         foreach (string name in names)
@@ -84,14 +84,17 @@ internal sealed class LockFaultWorkload : IWorkload
         return true;
     }
 
-    /// <summary>Whether the fence kept off all who came too late, and whether there were any.</summary>
+    /// <summary>
+    /// Checks that the fenced stores lost no write, and that the unfenced control did. If it lost none, the workload has not exercised
+    /// fencing.
+    /// </summary>
     private static CheckReport Fence(LockWorkload clients)
     {
         string[] lost = [.. clients.Lost];
         int lostWithout = clients.LostWithoutFence.Count();
         return new CheckReport(
             "fence",
-            lostWithout > 0 ? lost : [.. lost, "Without a fence nothing was lost either: the clients who write too late proved nothing."],
+            lostWithout > 0 ? lost : [.. lost, "The unfenced control lost no write, so the run did not exercise fencing."],
             new Dictionary<string, double> { ["writes"] = clients.Acknowledged, ["lost without a fence"] = lostWithout }
         );
     }

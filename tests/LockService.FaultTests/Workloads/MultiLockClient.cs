@@ -4,19 +4,19 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Calls the endpoints of several locks, and records what it asked and was told as if it had done so with each lock alone.</summary>
+/// <summary>Calls the multi-lock endpoints, and records each operation once per lock so that the single-lock checkers apply.</summary>
 internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
 {
     private int _owners;
 
-    /// <summary>Sends an acquisition.</summary>
-    /// <param name="instance">Whom to ask.</param>
-    /// <param name="locks">Names and modes.</param>
-    /// <param name="ttl">The lease.</param>
-    /// <param name="wait">How long the service is to wait.</param>
-    /// <param name="insists">Whether it is sent under a key, and again through the other instances until it is settled.</param>
-    /// <param name="giveUp">When to leave it open.</param>
-    /// <returns>The lease; null if there is none.</returns>
+    /// <summary>Acquires several locks at once.</summary>
+    /// <param name="instance">The index of the instance to try first.</param>
+    /// <param name="locks">The locks' names and modes.</param>
+    /// <param name="ttl">The TTL to request.</param>
+    /// <param name="wait">The maximum time to wait for the locks.</param>
+    /// <param name="insists">Whether to use an idempotency key and retry at other instances until the outcome is known.</param>
+    /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
+    /// <returns>The lease, or null if the request did not succeed.</returns>
     internal async Task<MultiLease?> AcquireAsync(
         int instance,
         IReadOnlyList<(string Name, bool Shared)> locks,
@@ -55,39 +55,41 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
             reply = await caller.RepeatAsync(asked.Instance, path, body, owner, wait);
         }
 
-        LockOperation told = Told(asked, reply);
-        Dictionary<string, long> tokens = told.Outcome == CallOutcome.Done ? Tokens(reply!) : [];
+        LockOperation recorded = WithResult(asked, reply);
+        Dictionary<string, long> tokens = recorded.Outcome == CallOutcome.Done ? Tokens(reply!) : [];
         LockOperation[] each =
         [
             .. locks.Select(one =>
-                told with
+                recorded with
                 {
                     Lock = one.Name,
                     Shared = one.Shared,
                     Owner = $"{owner}/{one.Name}",
-                    LeaseId = $"{told.LeaseId}/{one.Name}",
+                    LeaseId = $"{recorded.LeaseId}/{one.Name}",
                     Token = tokens.GetValueOrDefault(one.Name),
                 }
             ),
         ];
         Array.ForEach(each, history.Add);
-        if (told.Outcome == CallOutcome.Done && !tokens.Keys.Order().SequenceEqual(locks.Select(one => one.Name).Order()))
+        if (recorded.Outcome == CallOutcome.Done && !tokens.Keys.Order().SequenceEqual(locks.Select(one => one.Name).Order()))
         {
-            caller.Report($"{told} was answered with the locks {string.Join(", ", tokens.Keys)}");
+            caller.Report($"The response to {recorded} lists the wrong locks: {string.Join(", ", tokens.Keys)}");
         }
 
-        return told.Outcome == CallOutcome.Done ? new MultiLease(told.LeaseId, each) : null;
+        return recorded.Outcome == CallOutcome.Done ? new MultiLease(recorded.LeaseId, each) : null;
     }
 
-    /// <summary>Renews what was granted.</summary>
+    /// <summary>Renews a lease.</summary>
     internal async Task RenewAsync(int instance, MultiLease lease)
     {
         LockOperation asked = Later(instance, LockCall.Renew, lease);
         Reply? reply = await caller.PostAsync(instance, "/v1/multilocks/renew", new { leaseId = lease.LeaseId });
-        Record(Told(asked, reply), lease);
+        Record(WithResult(asked, reply), lease);
     }
 
-    /// <summary>Releases what was granted; under a key until it is settled, if wanted.</summary>
+    /// <summary>
+    /// Releases a lease. If <paramref name="insists"/> is set, it uses an idempotency key and retries until the outcome is known.
+    /// </summary>
     internal async Task ReleaseAsync(int instance, MultiLease lease, bool insists, CancellationToken giveUp)
     {
         const string path = "/v1/multilocks/release";
@@ -97,7 +99,7 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
         Reply? reply = insists
             ? (await caller.SettleAsync(instance, path, body, key, giveUp)).Reply
             : await caller.PostAsync(instance, path, body, hangUp: CancellationToken.None);
-        Record(Told(asked, reply), lease);
+        Record(WithResult(asked, reply), lease);
     }
 
     private static Dictionary<string, long> Tokens(Reply reply) =>
@@ -116,16 +118,16 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
             Waited = TimeSpan.Zero,
         };
 
-    private LockOperation Told(LockOperation asked, Reply? reply)
+    private LockOperation WithResult(LockOperation asked, Reply? reply)
     {
-        LockOperation told = asked with { Completed = history.Now, Status = (int)(reply?.Status ?? 0) };
-        told = told with
+        LockOperation recorded = asked with { Completed = history.Now, Status = (int)(reply?.Status ?? 0) };
+        recorded = recorded with
         {
-            Outcome = asked.Call == LockCall.Acquire ? caller.Judge(reply, told, 409, 410, 429) : caller.Judge(reply, told, 410),
+            Outcome = asked.Call == LockCall.Acquire ? caller.Judge(reply, recorded, 409, 410, 429) : caller.Judge(reply, recorded, 410),
         };
-        return told.Outcome != CallOutcome.Done || reply!.Status != HttpStatusCode.OK
-            ? told
-            : told with
+        return recorded.Outcome != CallOutcome.Done || reply!.Status != HttpStatusCode.OK
+            ? recorded
+            : recorded with
             {
                 LeaseId = reply.Text("leaseId"),
                 Token = reply.Number("fencingToken"),
@@ -134,12 +136,12 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
             };
     }
 
-    private void Record(LockOperation told, MultiLease lease)
+    private void Record(LockOperation recorded, MultiLease lease)
     {
         foreach (LockOperation grant in lease.Grants)
         {
             history.Add(
-                told with
+                recorded with
                 {
                     Lock = grant.Lock,
                     Shared = grant.Shared,
@@ -153,10 +155,10 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
 }
 
 /// <summary>A lease on several locks.</summary>
-/// <param name="LeaseId">The secret.</param>
-/// <param name="Grants">What was recorded of each lock.</param>
+/// <param name="LeaseId">The lease id.</param>
+/// <param name="Grants">The recorded grant of each lock.</param>
 internal sealed record MultiLease(string LeaseId, IReadOnlyList<LockOperation> Grants)
 {
-    /// <summary>Until when its holder counts on it.</summary>
+    /// <summary>The time until which the holder may rely on the lease.</summary>
     internal TimeSpan Deadline => Grants[0].Deadline;
 }

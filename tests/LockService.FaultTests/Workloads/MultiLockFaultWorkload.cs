@@ -4,13 +4,14 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Clients who take two to four of six locks at once, in any order and in both modes, among others who take one of them.
+/// The multi-lock workload. Clients acquire two to four of six locks at once, in random order and in both modes, while other clients
+/// acquire the same locks singly.
 /// </summary>
 internal sealed class MultiLockFaultWorkload : IWorkload
 {
     private const int Workers = 10;
 
-    /// <summary>Of those who take one lock.</summary>
+    /// <summary>The parameters of the single-lock clients.</summary>
     private static readonly LockLoad s_singles = new()
     {
         Prefix = "multi",
@@ -25,7 +26,10 @@ internal sealed class MultiLockFaultWorkload : IWorkload
         Vanishing = 1,
     };
 
-    /// <summary>Who waits for several locks, and who stands behind him, does not get one as soon as its lease has ended, if another one is held.</summary>
+    /// <summary>
+    /// Overshoot is not limited here: a multi-lock waiter, and every waiter behind it, may still be blocked by another lock when a lease
+    /// expires.
+    /// </summary>
     private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
 
     private readonly ServiceCaller _caller;
@@ -115,7 +119,7 @@ internal sealed class MultiLockFaultWorkload : IWorkload
                 await PauseAsync(lease.Deadline - _history.Now + Between(random, 0, 600));
                 break;
             case < 11:
-                // It vanishes.
+                // The holder vanishes without releasing.
                 return;
             default:
                 await PauseAsync(Between(random, 0, 15));

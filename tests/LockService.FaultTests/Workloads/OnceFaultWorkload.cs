@@ -6,13 +6,15 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Callers who want values that one of them is to compute. Loaders are slow, forget, or publish too late; now and then a value is removed.</summary>
+/// <summary>
+/// The workload for <c>once</c> values. Loaders are slow, vanish or publish too late, and values are occasionally removed.
+/// </summary>
 internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Values = 3;
     private const int Workers = 9;
 
-    /// <summary>By how much instances' readings of the shared time may differ, and some more for calls that are under way.</summary>
+    /// <summary>The tolerance for differences between the instances' shared clocks, plus the latency of requests.</summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(2);
 
     private readonly Commands _commands = new(caller, "once", start);
@@ -32,7 +34,7 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
         await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)));
     }
 
-    /// <summary>Whoever still computes has nobody to do it for.</summary>
+    /// <summary>Deletes the values, which also ends any remaining loader's lease.</summary>
     public async Task<bool> HasSettledAsync()
     {
         for (int i = 0; i < Values; i++)
@@ -98,12 +100,12 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
         };
         if (random.Next(10) == 0)
         {
-            // It forgets.
+            // The loader vanishes.
             _turns.Enqueue(turn);
             return;
         }
 
-        // Some are too slow.
+        // Some loaders take longer than their lease.
         await Task.Delay(
             TimeSpan.FromMilliseconds(random.Next(random.Next(6) == 0 ? 3_000 : 300)),
             TimeProvider.System,
@@ -139,7 +141,7 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
     {
         TimeSpan invoked = _commands.Now;
         (CallOutcome outcome, _) = await _commands.AskAsync(random, new ServiceCommand(HttpMethod.Delete, path, Body: null), giveUp);
-        // It takes several steps: some may have been done even if it was refused.
+        // Treat every failed removal as having an unknown outcome.
         _removals.Enqueue(new ValueRemoval(path, invoked, outcome == CallOutcome.Done ? _commands.Now : null));
     }
 

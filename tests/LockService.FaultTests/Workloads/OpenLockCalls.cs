@@ -2,7 +2,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>The operations on locks whose outcome was open, by how that ended.</summary>
+/// <summary>Counts the lock operations that were retried or had an unknown outcome, by resolution.</summary>
 internal static class OpenLockCalls
 {
     internal static IReadOnlyDictionary<string, int> Of(LockHistory history) =>
@@ -11,10 +11,10 @@ internal static class OpenLockCalls
             .GroupBy(operation =>
                 operation switch
                 {
-                    { Outcome: CallOutcome.Done } => "repeated, done",
-                    { Outcome: CallOutcome.Refused } => "repeated, refused",
-                    { HungUp: not null } => "hung up",
-                    _ => "left open",
+                    { Outcome: CallOutcome.Done } => "retried, applied",
+                    { Outcome: CallOutcome.Rejected } => "retried, rejected",
+                    { HungUp: not null } => "disconnected",
+                    _ => "unresolved",
                 }
             )
             .ToDictionary(same => same.Key, same => same.Count());

@@ -1,6 +1,6 @@
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>How long clients who were told to stop go on repeating what is not settled yet.</summary>
+/// <summary>The grace period in which stopped clients keep retrying operations with an unknown outcome.</summary>
 internal sealed class Patience : IDisposable
 {
     private static readonly TimeSpan s_afterStop = TimeSpan.FromMinutes(2);
@@ -10,7 +10,7 @@ internal sealed class Patience : IDisposable
 
     internal Patience(CancellationToken stop) => _registration = stop.Register(() => _over.CancelAfter(s_afterStop));
 
-    /// <summary>Cancelled two minutes after the stop.</summary>
+    /// <summary>Cancelled two minutes after the clients were stopped.</summary>
     internal CancellationToken Over => _over.Token;
 
     public void Dispose()

@@ -7,8 +7,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Producers of one queue, with keys and without, some of whose messages are of groups, and consumers, of whom some die, give back, extend, come too late, or acknowledge under a key
-/// again and again. Producers pause while many messages are left, so that consumers, whatever faults there are, can drain the queue.
+/// The clients of one queue. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, nack, extend,
+/// crash, or respond too late. Producers pause while the backlog is long, so that the queue can always be drained.
 /// </summary>
 internal sealed class QueueClients(string name, ServiceCaller caller, ConcurrentDictionary<string, int> unknown, int seed)
 {
@@ -24,12 +24,12 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     private int _producers = Producers;
     private int _keys;
 
-    /// <summary>Works until it is told to stop, and then until the queue is empty or patience ends.</summary>
+    /// <summary>Runs until cancelled, and then until the queue is empty or the grace period ends.</summary>
     internal async Task RunAsync(CancellationToken stop)
     {
         using var patience = new Patience(stop);
         using var drained = new CancellationTokenSource();
-        // A dead letter would be left when everything else is done.
+        // Disable dead-lettering, because a dead letter would keep the queue from draining.
         await caller.SettleAsync(0, $"/v1/queues/{name}", new { maxDeliveries = 0 }, $"{name}-settings", patience.Over, HttpMethod.Put);
         Task watching = WatchAsync(drained.Token);
         Task[] consumers =
@@ -50,7 +50,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         await Task.WhenAll([watching, .. consumers]);
     }
 
-    /// <summary>Takes what is left, and says whether nothing is.</summary>
+    /// <summary>Returns true if the queue is empty. Otherwise consumes one batch and returns false.</summary>
     internal async Task<bool> DrainAsync()
     {
         if (await LengthAsync() == 0)
@@ -114,9 +114,9 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 _checker.Enqueued(producer, priority, body, certain: true, groupId);
                 break;
             case CallOutcome.Unknown:
-                // It may come into the queue behind what this producer sends next: it counts as the only message of another one.
+                // This enqueue may be applied after the producer's next one, so record the message under a new producer id.
                 _checker.Enqueued(Interlocked.Increment(ref _producers), priority, body, certain: false, groupId);
-                Count("left open", when: !isKeyed);
+                Count("unresolved", when: !isKeyed);
                 break;
         }
     }
@@ -127,13 +127,13 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         {
             if (!await TakeAsync(random, random.Next(1, 4), (chance, message, delivery) => ProcessAsync(chance, message, delivery, giveUp)))
             {
-                // Each dequeue of which nobody knows makes the order of the messages less certain.
+                // Back off, because every dequeue with an unknown outcome weakens the order check.
                 await PauseAsync(random.Next(200, 800));
             }
         }
     }
 
-    /// <returns>False if it could not be asked.</returns>
+    /// <returns>False if the dequeue failed or its response came too late.</returns>
     private async Task<bool> TakeAsync(Random random, int max, Func<Random, JsonElement, QueueChecker.Delivery, Task> process)
     {
         const int waitMs = 300;
@@ -154,7 +154,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         if (outcome == CallOutcome.Unknown)
         {
             _checker.DequeueDoubtful(max, sentAt);
-            Count("left open");
+            Count("unresolved");
         }
 
         if (outcome != CallOutcome.Done)
@@ -165,7 +165,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         JsonElement[] messages = [.. reply!.Body.GetProperty("messages").EnumerateArray()];
         if (TimeProvider.System.GetElapsedTime(sentAt) >= s_lease)
         {
-            // The lease was over before the answer came: these were given to nobody.
+            // The lease expired before the response arrived, so treat the messages as not delivered.
             _checker.DequeueDoubtful(messages.Length, sentAt);
             return false;
         }
@@ -198,7 +198,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         switch (random.Next(24))
         {
             case 0:
-                // The consumer dies.
+                // The consumer crashes.
                 return;
             case 1:
                 await PauseAsync(LeaseMs);
@@ -219,7 +219,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                     },
                     hangUp: CancellationToken.None
                 );
-                Count("left open", when: caller.Judge(given, $"Nack in {name}", 410) == CallOutcome.Unknown);
+                Count("unresolved", when: caller.Judge(given, $"Nack in {name}", 410) == CallOutcome.Unknown);
                 return;
             case < 12:
                 await AcknowledgeUnderKeyAsync(instance, message, delivery, giveUp);
@@ -242,14 +242,14 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             _checker.Extended(delivery, sentAt, 2 * s_lease);
         }
 
-        Count("left open", when: outcome == CallOutcome.Unknown);
+        Count("unresolved", when: outcome == CallOutcome.Unknown);
     }
 
     private async Task AcknowledgeAsync(int instance, JsonElement message, QueueChecker.Delivery delivery)
     {
         _checker.LettingGo(delivery);
         Conclude(await caller.PostAsync(instance, Path("ack"), new { leaseIds = Lease(message) }), delivery);
-        Count("left open", when: delivery.IsDoubtful);
+        Count("unresolved", when: delivery.IsDoubtful);
     }
 
     private async Task AcknowledgeUnderKeyAsync(int instance, JsonElement message, QueueChecker.Delivery delivery, CancellationToken giveUp)
@@ -265,7 +265,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             case CallOutcome.Done:
                 _checker.Acknowledged(delivery);
                 break;
-            case CallOutcome.Refused when (int)reply!.Status == 410:
+            case CallOutcome.Rejected when (int)reply!.Status == 410:
                 _checker.Refused(delivery);
                 break;
             case CallOutcome.Unknown:
@@ -278,11 +278,11 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     {
         string key = string.Create(CultureInfo.InvariantCulture, $"{name}-{verb}-{Interlocked.Increment(ref _keys)}");
         SettledReply settled = await caller.SettleAsync(instance, Path(verb), body, key, giveUp);
-        Count(settled.Reply is null ? "left open" : "repeated, done", when: settled.WasOpen);
+        Count(settled.Reply is null ? "unresolved" : "retried, applied", when: settled.WasOpen);
         return settled.Reply;
     }
 
-    /// <summary>Keeps an eye on the queue's length, for the producers.</summary>
+    /// <summary>Polls the queue's length, which throttles the producers.</summary>
     private async Task WatchAsync(CancellationToken drained)
     {
         while (!drained.IsCancellationRequested)
@@ -292,7 +292,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         }
     }
 
-    /// <returns>Messages that are not acknowledged; null if nobody could tell.</returns>
+    /// <returns>The number of unacknowledged messages, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
         Reply? reply = await caller.GetAsync(Random.Shared.Next(caller.Count), $"/v1/queues/{name}");

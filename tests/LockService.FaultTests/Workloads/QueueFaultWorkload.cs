@@ -4,7 +4,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Producers and consumers of two queues, see <see cref="QueueClients"/>.</summary>
+/// <summary>The queue workload: two queues, each with its own <see cref="QueueClients"/>.</summary>
 internal sealed class QueueFaultWorkload : IWorkload
 {
     private readonly ConcurrentDictionary<string, int> _unknown = new();

@@ -5,13 +5,13 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Callers who take from a few rate limits, from one or from two at once, with and without waiting.</summary>
+/// <summary>The rate limit workload. Clients take from one limit or from two at once, with or without waiting.</summary>
 internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Workers = 8;
 
-    /// <summary>By how much instances' readings of the shared time may differ after faults, and a little more.</summary>
-    private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(1.6);
+    /// <summary>How early a grant may be after faults: the shared clock ignores errors of up to 100 ms per instance.</summary>
+    private static readonly TimeSpan s_apart = TimeSpan.FromMilliseconds(300);
 
     private static readonly RateLimitTerms[] s_terms =
     [
@@ -37,7 +37,7 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
         await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WorkAsync(new Random(seed + worker), stop, patience.Over)));
     }
 
-    /// <summary>Nothing of them is held by anybody.</summary>
+    /// <summary>Always true, because rate limits have no holders or waiters to clean up.</summary>
     public Task<bool> HasSettledAsync() => Task.FromResult(true);
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>

@@ -7,12 +7,15 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Schedules that put messages into a queue each, and callers who set them again and again, as programs do when they start. Nobody takes the messages, so that all of
-/// them can be counted in the end.
+/// The schedule workload. Each schedule fills its own queue while a client repeatedly re-puts it, as applications do at start-up. Nothing
+/// consumes the messages, so that they can all be checked at the end.
 /// </summary>
 internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
-    /// <summary>What is later than this was missed: one message makes up for it and all that was missed after it. docs/schedules.md says so.</summary>
+    /// <summary>
+    /// A due time that is served later than this counts as missed, and one message then covers all missed times. See
+    /// docs/guides/schedules.md.
+    /// </summary>
     private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(10);
 
     private static readonly int[] s_intervals = [500, 700, 1_100];
@@ -33,13 +36,13 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
         await Task.WhenAll(s_intervals.Select(everyMs => WorkAsync(new Random(seed + everyMs), everyMs, stop, patience.Over)));
     }
 
-    /// <summary>Whether every schedule was read and removed, with its queue.</summary>
+    /// <summary>Whether every schedule and its queue have been read and deleted.</summary>
     public Task<bool> HasSettledAsync() => Task.FromResult(Volatile.Read(ref _left) == 0);
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults)
     {
         CheckReport found = ScheduleChecker.Check([.. _histories], s_tolerance);
-        // Times are those of ZooKeeper's leader. While its clock is wrong they come early or late by as much.
+        // Schedules follow the ZooKeeper leader's wall clock, so their times cannot be checked if a fault has shifted it.
         bool wereClocksWrong = faults.Faults.Any(fault =>
             fault.Target == NemesisTarget.Servers && fault.Kind.Contains("clock", StringComparison.Ordinal)
         );
@@ -70,7 +73,7 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
 
         if (first is not { } begin || await ReadAsync($"/v1/schedules/{name}", giveUp) is not { } state)
         {
-            // It is told as not settled.
+            // Returning without decrementing _left makes the convergence check report this schedule.
             return;
         }
 
@@ -97,7 +100,9 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
         Interlocked.Decrement(ref _left);
     }
 
-    /// <summary>When the messages up to the last one were enqueued, in order; null if nobody could tell.</summary>
+    /// <summary>
+    /// Returns the enqueue times of the messages up to <paramref name="last"/>, in order, or null if they could not be read.
+    /// </summary>
     private async Task<List<DateTimeOffset>?> ReadMessagesAsync(string queue, string? last, CancellationToken giveUp)
     {
         var times = new List<DateTimeOffset>();

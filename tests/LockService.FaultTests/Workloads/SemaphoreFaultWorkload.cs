@@ -7,7 +7,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Clients who take one to three permits of two semaphores, or members of a pool, while somebody changes how many there are, or which.
+/// The semaphore workload. Clients take one to three permits from two semaphores and a pool, while another client changes the limits and
+/// the pool's members.
 /// </summary>
 internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? logs, long start, int seed) : IWorkload
 {
@@ -128,7 +129,7 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
                 waitMs = (long)wait.TotalMilliseconds,
             };
 
-            // There may be fewer permits than it wants: 400 when it comes, 409 later.
+            // The request may exceed the current limit: that is a 400 on arrival, or a 409 if the limit is lowered while it waits.
             LockOperation granted = await AskAsync(asked, "acquire", body, wait, 400, 409, 429);
             if (granted.Outcome == CallOutcome.Done)
             {
@@ -154,7 +155,7 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
         switch (random.Next(20))
         {
             case 0:
-                // It vanishes.
+                // The holder vanishes without releasing.
                 return;
             case 1:
                 await Task.Delay(granted.Ttl + Between(random, 0, 500), TimeProvider.System, CancellationToken.None);
@@ -198,15 +199,15 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
 
     private LockOperation Record(LockOperation asked, Reply? reply, params int[] refusals)
     {
-        LockOperation told = asked with
+        LockOperation recorded = asked with
         {
             Completed = _history.Now,
             Status = (int)(reply?.Status ?? 0),
             Outcome = caller.Judge(reply, asked, refusals),
         };
-        if (told.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
+        if (recorded.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
         {
-            told = told with
+            recorded = recorded with
             {
                 LeaseId = reply.Text("leaseId"),
                 Token = reply.Number("fencingToken"),
@@ -218,8 +219,8 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
             };
         }
 
-        _history.Add(told);
-        return told;
+        _history.Add(recorded);
+        return recorded;
     }
 
     private static TimeSpan Between(Random random, int least, int most) => TimeSpan.FromMilliseconds(random.Next(least, most));

@@ -5,7 +5,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>What the ensemble has logged, read once, when all its members have caught up.</summary>
+/// <summary>The ensemble's merged transaction log. It is read on first use, which must be after all servers have caught up.</summary>
 internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
 {
     private readonly Lazy<(EnsembleLog Log, int Gaps)> _merged = new(() =>
@@ -15,14 +15,14 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
         return (merged, zooKeeper.Servers.Select((server, i) => merged.MissingFrom(logs[i], server.Snapshots())).Sum());
     });
 
-    /// <summary>The low half of the last zxid that a leader gives away: the next one is the epoch's end.</summary>
+    /// <summary>The counter part of the last zxid that a leader assigns before the epoch rolls over.</summary>
     private const uint LastInEpoch = uint.MaxValue - 1;
 
-    /// <summary>Stands in a report where there are no servers.</summary>
+    /// <summary>The placeholder report for embedded mode, which has no ZooKeeper log.</summary>
     internal static CheckReport None { get; } =
         new("log (not checked, the embedded store keeps none)", [], new Dictionary<string, double>());
 
-    /// <summary>What the log says of locks, and whether the members agree on it.</summary>
+    /// <summary>Checks the locks against the log, and checks that the servers' logs agree.</summary>
     internal CheckReport Check(LockHistory history)
     {
         (EnsembleLog log, int gaps) = _merged.Value;
@@ -34,21 +34,21 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
             {
                 ["transactions"] = log.Transactions.Count,
                 ["not in all logs"] = log.Missing,
-                ["in one alone"] = log.Discarded,
+                ["logged by only one server"] = log.Discarded,
                 ["gaps in servers' logs"] = gaps,
-                ["longest difference of a server's tree, transactions"] = zooKeeper.Servers.Max(server => LongestDifference(server.Log)),
+                ["longest digest mismatch, transactions"] = zooKeeper.Servers.Max(server => LongestDifference(server.Log)),
                 ["roll-overs"] = log.Transactions.Count(transaction => unchecked((uint)transaction.Zxid) == LastInEpoch),
             },
         };
     }
 
-    /// <summary>What the log says of semaphores.</summary>
+    /// <summary>Checks the semaphores against the log.</summary>
     internal CheckReport Check(LockHistory history, IEnumerable<PermitChange> changes) =>
         PermitLogChecker.Check(_merged.Value.Log.Transactions, "/lockservice/semaphores", history, changes);
 
     /// <summary>
-    /// How many transactions in a row a server had a tree that was not its leader's, by the digests that leaders send with them. A tree differs while
-    /// the transactions since the beginning of the snapshot are repeated; one that goes on to differ has lost or kept something.
+    /// Returns the highest number of digest mismatches that a server logged between two snapshot loads. Mismatches are normal while a
+    /// server replays the log over a fuzzy snapshot. If they continue, its data has diverged from the leader's.
     /// </summary>
     internal static int LongestDifference(IEnumerable<string> log)
     {
@@ -73,7 +73,7 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
     [GeneratedRegex("Getting a snapshot from leader|Reading snapshot ")]
     private static partial Regex NewTree();
 
-    /// <summary>ZooKeeper does not write every one of equal messages, but says how many there were.</summary>
+    /// <summary>ZooKeeper collapses repeated log messages into one line with a count.</summary>
     [GeneratedRegex(@"(\[(?<times>\d+) times\] )?Message: ?Digests are not matching")]
     private static partial Regex Mismatch();
 }

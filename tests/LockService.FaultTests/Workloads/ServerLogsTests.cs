@@ -5,7 +5,7 @@ namespace LockService.FaultTests.Workloads;
 public sealed class ServerLogsTests
 {
     [Fact]
-    public void A_trees_difference_is_as_long_as_its_transactions_until_the_next_tree_comes() =>
+    public void LongestDifference_counts_digest_mismatches_between_snapshot_loads() =>
         Assert.Equal(
             20,
             ServerLogs.LongestDifference([

@@ -5,8 +5,8 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Transactions that move amounts between accounts, each with one more for a counter of transfers. Others read all accounts at once, through any instance:
-/// they must always have the same sum.
+/// The transfer workload. Transactions move amounts between accounts and increment a sequence counter. Other clients read all accounts in
+/// one transaction, and must always see the same sum.
 /// </summary>
 internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
@@ -102,7 +102,7 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
             refusals: 409
         );
         long[] values = outcome == CallOutcome.Done && reply!.Body.GetProperty("succeeded").GetBoolean() ? ValuesOf(reply) : [];
-        outcome = outcome == CallOutcome.Done && values.Length == 0 ? CallOutcome.Refused : outcome;
+        outcome = outcome == CallOutcome.Done && values.Length == 0 ? CallOutcome.Rejected : outcome;
         Record(invoked, isRead: false, outcome, values);
         if (values is [var paid, var received, var number])
         {
@@ -116,7 +116,7 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         }
     }
 
-    /// <returns>How many transfers there had been; null if nobody could tell.</returns>
+    /// <returns>The sequence counter, or null if the read failed.</returns>
     private async Task<long?> ReadAsync(Random random, CancellationToken giveUp)
     {
         string[] accounts = [.. Enumerable.Range(0, Accounts).Select(NameOf)];

@@ -3,13 +3,13 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>All clients of a run.</summary>
+/// <summary>The sets of workloads that runs use.</summary>
 internal static class WorkloadSet
 {
-    /// <summary>New ones, on a cluster that nobody has used.</summary>
-    /// <param name="cluster">The service.</param>
-    /// <param name="seed">Decides what they do and who sends it through a socket, not when.</param>
-    /// <param name="start">When the run's history begins, as a timestamp: that of the timeline of its faults.</param>
+    /// <summary>Creates all workloads.</summary>
+    /// <param name="cluster">A cluster that has not been used yet.</param>
+    /// <param name="seed">The seed for the clients' choices, including which of them use WebSockets.</param>
+    /// <param name="start">The run's start timestamp, which is time zero of its histories.</param>
     internal static IReadOnlyList<IWorkload> All(FaultCluster cluster, int seed, long start)
     {
         Func<ServiceCaller> newCaller = Callers(cluster, seed);
@@ -33,7 +33,7 @@ internal static class WorkloadSet
         ];
     }
 
-    /// <summary>Those that use queues, and what puts messages into them.</summary>
+    /// <summary>Creates the queue and schedule workloads.</summary>
     /// <inheritdoc cref="All"/>
     internal static IReadOnlyList<IWorkload> OfQueues(FaultCluster cluster, int seed, long start)
     {
@@ -41,7 +41,10 @@ internal static class WorkloadSet
         return [new ScheduleFaultWorkload(newCaller(), start, seed), new QueueFaultWorkload(newCaller(), seed)];
     }
 
-    /// <summary>Makes ways to the instances. Of each workload's every third one is a socket.</summary>
+    /// <summary>
+    /// Returns a factory of <see cref="ServiceCaller"/>s. Each caller reaches each instance over a WebSocket with a probability of one
+    /// third.
+    /// </summary>
     private static Func<ServiceCaller> Callers(FaultCluster cluster, int seed)
     {
         var random = new Random(seed);

@@ -1,14 +1,15 @@
+using LockService.Recipes.Barriers;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Barriers;
 
-/// <summary>What participants are told when something happens at the worst moment.</summary>
+/// <summary>Barrier results under races, stalls and instance failures.</summary>
 public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task B1_whoever_leaves_when_the_last_one_comes_takes_all_with_him_or_none()
+    public async Task Timeout_racing_with_the_last_arrival_lets_both_participants_pass_or_neither()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -21,7 +22,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
             await Task.Delay(patience * random.NextDouble() * 1.5, TimeProvider.System);
             Task<ArriveResult> last = ArriveAsync(two, "last", patience);
 
-            ArriveResult[] results = await Eventually.CompletesAsync("both are answered", Task.WhenAll(leaver, last));
+            ArriveResult[] results = await Eventually.CompletesAsync("both calls complete", Task.WhenAll(leaver, last));
 
             long?[] generations = [.. results.Select(result => (result as ArriveResult.Through)?.Generation.Generation)];
             Assert.Equal(generations[0], generations[1]);
@@ -29,11 +30,11 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         }
 
         Assert.Empty((await two.Barriers.GetAsync("start", default)).Participants);
-        Assert.True(together > 0, "nobody ever met");
+        Assert.True(together > 0, "the participants never passed together");
     }
 
     [Fact]
-    public async Task B2_whoever_hears_of_it_late_is_told_of_his_own_generation_and_not_of_the_next_one()
+    public async Task Stalled_instance_reports_its_own_generation_instead_of_a_later_one()
     {
         await using TestInstance slow = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, slow.Chroot);
@@ -54,7 +55,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Those_of_a_dead_instance_do_not_count_and_those_of_one_that_comes_back_do()
+    public async Task Participant_of_an_expired_session_is_not_counted_until_its_instance_reconnects()
     {
         await using TestInstance away = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, away.Chroot);
@@ -77,7 +78,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Those_of_a_dead_instance_do_not_go_through_a_barrier_that_is_opened()
+    public async Task Forced_open_leaves_out_the_participants_of_a_dead_instance()
     {
         await using TestInstance away = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, away.Chroot);
@@ -96,7 +97,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Those_of_an_instance_that_dies_while_nobody_comes_are_crossed_out_by_the_sweep()
+    public async Task Sweep_removes_the_participants_of_a_dead_instance()
     {
         await using TestInstance two = await TestInstance.StartAsync(zookeeper);
         await using TestInstance away = await TestInstance.StartAsync(zookeeper, two.Chroot);
@@ -113,12 +114,12 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public Task If_nobody_can_tell_whether_all_had_come_that_is_said_and_the_participant_leaves_later() =>
+    public Task Timeout_during_an_outage_reports_an_unknown_outcome_and_leaves_the_barrier_later() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Barriers away = site.Start(network: network).Barriers;
-            Barriers two = site.Start().Barriers;
+            BarrierRecipe away = site.Start(network: network).Barriers;
+            BarrierRecipe two = site.Start().Barriers;
             Task<ArriveResult> a = away.ArriveAsync(
                 "start",
                 new ArriveOptions
@@ -139,7 +140,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         });
 
     [Fact]
-    public async Task Who_hangs_up_is_gone_at_once()
+    public async Task Cancelled_participant_leaves_at_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         using var hangUp = new CancellationTokenSource();
@@ -174,7 +175,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         );
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
-        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival is answered", arrival)).Generation;
+        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
 
     private static Task ThereAsync(TestInstance instance, params string[] participants) =>
         Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>

@@ -1,10 +1,12 @@
 using System.Text;
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Tests.Store;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Barriers;
 
-/// <summary>Participants who wait for one another, on two instances.</summary>
+/// <summary>Barriers, with participants on two instances.</summary>
 public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private TestInstance _one = null!;
@@ -23,7 +25,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task All_go_on_at_once_when_the_last_one_comes_and_the_next_generation_begins()
+    public async Task Last_arrival_releases_all_participants_and_starts_the_next_generation()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 3, "1");
         await ThereAsync(_two, "a");
@@ -50,13 +52,13 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task One_who_comes_twice_counts_once_and_stays_as_long_as_one_of_the_two_waits()
+    public async Task Participant_with_two_requests_counts_once_and_stays_while_either_waits()
     {
         using var hangUp = new CancellationTokenSource();
-        Task<ArriveResult> leaves = ArriveAsync(_one, "a", 2, cancellation: hangUp.Token);
+        Task<ArriveResult> leaves = ArriveAsync(_one, "a", 2, cancellationToken: hangUp.Token);
         await ThereAsync(_two, "a");
         Task<ArriveResult> stays = ArriveAsync(_two, "a", 2, "2");
-        await Eventually.TrueAsync("both are written down", async () =>
+        await Eventually.TrueAsync("both are listed", async () =>
             (await _one.TextAsync("/lockservice/barriers/start"))!.Split("\"id\"").Length == 3
         );
 
@@ -72,7 +74,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Who_has_waited_long_enough_is_told_who_was_there_and_is_gone()
+    public async Task Timed_out_participant_receives_the_list_of_arrivals_and_leaves()
     {
         Task<ArriveResult> b = ArriveAsync(_two, "b", 3);
         await ThereAsync(_one, "b");
@@ -89,10 +91,10 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Another_number_of_participants_is_refused_as_long_as_somebody_waits()
+    public async Task Different_party_count_is_rejected_while_a_participant_waits()
     {
         using var hangUp = new CancellationTokenSource();
-        Task<ArriveResult> a = ArriveAsync(_one, "a", 3, cancellation: hangUp.Token);
+        Task<ArriveResult> a = ArriveAsync(_one, "a", 3, cancellationToken: hangUp.Token);
         await ThereAsync(_two, "a");
 
         Assert.Equal(3, Assert.IsType<ArriveResult.OtherParties>(await ArriveAsync(_two, "b", 2)).Parties);
@@ -104,7 +106,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_repetition_under_the_key_gets_the_first_answer_and_one_without_waits_for_the_next_generation()
+    public async Task Retry_with_the_same_key_replays_the_result_and_without_a_key_joins_the_next_generation()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 2, key: "ka");
         await ThereAsync(_two, "a");
@@ -135,7 +137,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_refusal_is_not_kept()
+    public async Task Timed_out_arrival_is_not_recorded_and_its_key_can_be_reused()
     {
         Assert.IsType<ArriveResult.Incomplete>(await ArriveAsync(_one, "a", 2, wait: TimeSpan.FromMilliseconds(50), key: "k"));
 
@@ -147,14 +149,14 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Those_who_wait_can_be_sent_away_once()
+    public async Task Break_fails_the_waiters_and_its_retry_does_not_affect_the_next_generation()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");
 
         await _two.Barriers.BreakAsync("start", IdempotentRequestsTests.Request("k"));
 
-        Assert.Equal(["a"], Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("it is sent away", a)).Arrived);
+        Assert.Equal(["a"], Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("the wait fails", a)).Arrived);
         a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");
         await _one.Barriers.BreakAsync("start", IdempotentRequestsTests.Request("k"));
@@ -164,7 +166,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Those_who_wait_can_be_let_through_once_although_others_are_missing()
+    public async Task Forced_open_releases_the_waiters_and_its_retry_does_not_affect_the_next_generation()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 3, key: "ka");
         await ThereAsync(_two, "a");
@@ -185,7 +187,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Barriers_where_somebody_waits_are_listed()
+    public async Task List_contains_only_barriers_with_waiters()
     {
         await ThroughAsync(_one.Barriers.ArriveAsync("a.idle", new ArriveOptions { Participant = "x", Parties = 1 }, default));
         foreach (string name in new[] { "a.1", "a.2", "b" })
@@ -203,7 +205,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task The_generation_rises_although_the_barrier_was_forgotten()
+    public async Task Generation_increases_after_the_barrier_znode_was_deleted()
     {
         BarrierGeneration before = await ThroughAsync(ArriveAsync(_one, "a", 1));
         await _one.Direct.DeleteAsync("/lockservice/barriers/start");
@@ -213,7 +215,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Events_tell_who_comes_and_goes_and_each_generation_however_fast_it_was()
+    public async Task Events_report_arrivals_departures_and_every_generation()
     {
         using Subscription<BarrierEvent> events = await _one.Barriers.ListenAsync("start", null, default);
         Assert.Equal(BarrierEventType.Resync, (await ReadAsync(events, 1))[0].Type);
@@ -223,7 +225,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         BarrierGeneration first = await ThroughAsync(ArriveAsync(_two, "b", 2));
         BarrierGeneration second = await ThroughAsync(ArriveAsync(_two, "c", 1));
         using var hangUp = new CancellationTokenSource();
-        _ = ArriveAsync(_two, "d", 2, cancellation: hangUp.Token);
+        _ = ArriveAsync(_two, "d", 2, cancellationToken: hangUp.Token);
         BarrierEvent[] told = await ReadAsync(events, 6);
         await hangUp.CancelAsync();
 
@@ -238,23 +240,23 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task As_many_participants_as_are_allowed_go_on_with_all_that_they_may_bring()
+    public async Task Barrier_opens_with_the_maximum_participants_and_data()
     {
         string barrier = new('b', 200);
-        byte[] data = Encoding.ASCII.GetBytes($"\"{new string('d', ArriveOptions.MaxDataBytesFor(Barriers.MaxParties) - 2)}\"");
+        byte[] data = Encoding.ASCII.GetBytes($"\"{new string('d', ArriveOptions.MaxDataBytesFor(BarrierRecipe.MaxParties) - 2)}\"");
 
         ArriveResult[] results = await Eventually.CompletesAsync(
             "all are there",
             Task.WhenAll(
                 Enumerable
-                    .Range(0, Barriers.MaxParties)
+                    .Range(0, BarrierRecipe.MaxParties)
                     .Select(number =>
                         (number % 2 == 0 ? _one : _two).Barriers.ArriveAsync(
                             barrier,
                             new ArriveOptions
                             {
                                 Participant = $"{number:d4}".PadLeft(200, 'p'),
-                                Parties = Barriers.MaxParties,
+                                Parties = BarrierRecipe.MaxParties,
                                 Data = data,
                                 Wait = TimeSpan.FromMinutes(5),
                                 Key = IdempotentRequestsTests.Request($"{number}"),
@@ -268,14 +270,14 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
 
         BarrierGeneration[] generations = [.. results.Select(result => Assert.IsType<ArriveResult.Through>(result).Generation)];
         Assert.Single(generations.Select(one => one.Generation).Distinct());
-        Assert.Equal(Barriers.MaxParties, generations[0].Participants.DistinctBy(one => one.Participant).Count());
+        Assert.Equal(BarrierRecipe.MaxParties, generations[0].Participants.DistinctBy(one => one.Participant).Count());
         Assert.All(generations[0].Participants, one => Assert.Equal(data.Length, one.Data.Length));
     }
 
     private static string Names(BarrierGeneration generation) => string.Join(',', generation.Participants.Select(one => one.Participant));
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
-        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival is answered", arrival)).Generation;
+        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
 
     private static async Task<BarrierEvent[]> ReadAsync(Subscription<BarrierEvent> events, int count)
     {
@@ -295,7 +297,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         string data = "null",
         TimeSpan? wait = null,
         string? key = null,
-        CancellationToken cancellation = default
+        CancellationToken cancellationToken = default
     ) =>
         instance.Barriers.ArriveAsync(
             "start",
@@ -307,7 +309,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
                 Wait = wait ?? TimeSpan.FromMinutes(5),
                 Key = key is null ? null : IdempotentRequestsTests.Request(key, participant),
             },
-            cancellation
+            cancellationToken
         );
 
     private static Task ThereAsync(TestInstance instance, params string[] participants) =>

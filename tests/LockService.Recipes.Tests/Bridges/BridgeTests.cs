@@ -1,12 +1,19 @@
 using System.Text;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Store;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Bridges;
 
-/// <summary>Locks that native clients take, too. Here those are nodes like theirs; the service's own tests have the real ones.</summary>
+/// <summary>
+/// Locks that are shared with native clients. These tests create the native contender znodes themselves; the API tests use real Curator and
+/// kazoo clients.
+/// </summary>
 public sealed class BridgeTests
 {
     private const string Folder = "/app/locks";
@@ -14,10 +21,10 @@ public sealed class BridgeTests
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
     [Fact]
-    public Task Who_waited_for_a_native_holder_has_its_whole_lease_and_is_told_how_long_it_waited() =>
+    public Task Grant_after_waiting_for_a_native_holder_has_its_full_ttl_and_reports_the_wait() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             string holder = await EnterAsync(site, "report");
             Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromSeconds(20) }, default);
             await site.PassAsync(TimeSpan.FromSeconds(45));
@@ -38,10 +45,10 @@ public sealed class BridgeTests
     [Theory]
     [InlineData("2147483647")]
     [InlineData("-2147483648")]
-    public Task A2_nothing_is_granted_beside_a_native_client_once_sequence_numbers_run_out(string number) =>
+    public Task Acquire_fails_when_the_native_sequence_numbers_overflow(string number) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             string first = await EnterAsync(site, "report");
             string holder = first[..^10] + number;
             await site.Observer.CreateAsync(holder);
@@ -57,10 +64,10 @@ public sealed class BridgeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_gives_up_hears_of_the_native_holder_and_blocks_nobody(bool hasLeft) =>
+    public Task Abandoned_wait_for_a_native_holder_leaves_no_contender_or_lease(bool hasLeft) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             string holder = await EnterAsync(site, "report");
             using var leaving = new CancellationTokenSource(hasLeft ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan, site.Clock);
             Task<AcquireResult> waiting = locks.AcquireAsync(
@@ -94,10 +101,10 @@ public sealed class BridgeTests
     [InlineData("transaction")]
     [InlineData("force-release")]
     [InlineData("expiry")]
-    public Task However_a_lease_ends_native_clients_have_their_turn(string end) =>
+    public Task Every_way_of_ending_a_lease_removes_its_native_contender(string end) =>
         Scenario.PlayAsync(async site =>
         {
-            // Whoever ends it need not know of native clients.
+            // The instance that ends the lease has no bridge configured.
             Coordination other = site.Start();
             LockGrant grant = await Instances.GrantedAsync(
                 site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
@@ -121,10 +128,10 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task Native_clients_wait_until_a_lock_delay_is_over() =>
+    public Task Native_clients_wait_until_the_lock_delay_has_elapsed() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) }, default)
             );
@@ -141,12 +148,12 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task What_a_dead_instance_waited_for_blocks_native_clients_for_two_session_timeouts_at_most() =>
+    public Task Contender_of_a_dead_instance_is_removed_within_two_session_timeouts() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             site.Start(Bridged);
-            Locks dying = site.Start(Bridged, network).Locks;
+            LockRecipe dying = site.Start(Bridged, network).Locks;
             string holder = await EnterAsync(site, "report");
             Task<AcquireResult> waiting = dying.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromHours(1) }, default);
             await site.PassAsync(TimeSpan.FromSeconds(30));
@@ -161,11 +168,11 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task A_request_under_a_key_counts_when_native_clients_have_made_way() =>
+    public Task Keyed_acquire_is_recorded_only_after_the_native_holder_has_released() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start(Bridged).Locks;
-            Locks two = site.Start(Bridged).Locks;
+            LockRecipe one = site.Start(Bridged).Locks;
+            LockRecipe two = site.Start(Bridged).Locks;
             string holder = await EnterAsync(site, "report");
             Assert.IsType<AcquireResult.Held>(
                 await one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default)
@@ -183,10 +190,10 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task Readers_wait_for_native_writers_only() =>
+    public Task Shared_acquire_waits_only_for_native_writers() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             string reader = await EnterAsync(site, "report", "__rlock__");
 
             LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
@@ -201,7 +208,7 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task A_lease_on_several_locks_waits_for_the_native_holders_of_each() =>
+    public Task Multilock_waits_for_the_native_holder_of_each_lock() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start(Bridged);
@@ -231,10 +238,10 @@ public sealed class BridgeTests
         });
 
     [Fact]
-    public Task A_lock_of_another_name_has_nothing_to_do_with_native_clients() =>
+    public Task Lock_outside_the_bridged_names_ignores_native_clients() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(Bridged).Locks;
+            LockRecipe locks = site.Start(Bridged).Locks;
             await EnterAsync(site, "other");
 
             await Instances.GrantedAsync(locks.AcquireAsync("other", s_try, default));
@@ -245,7 +252,7 @@ public sealed class BridgeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Who_asks_again_after_an_unknown_outcome_keeps_the_lease_of_which_it_is_told(bool isWritten) =>
+    public Task Retry_after_an_unknown_outcome_keeps_the_lease_that_it_returns(bool isWritten) =>
         Scenario.PlayAsync(async site =>
         {
             static AcquireOptions Keyed() =>
@@ -256,7 +263,7 @@ public sealed class BridgeTests
                 };
             VirtualNetwork network = site.NewNetwork();
             await using Coordination first = site.StartWithoutUpkeep(Bridged, network);
-            Locks second = site.Start(Bridged).Locks;
+            LockRecipe second = site.Start(Bridged).Locks;
             string holder = await EnterAsync(site, "report");
             Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
             await site.PassAsync(TimeSpan.FromSeconds(1));
@@ -277,8 +284,8 @@ public sealed class BridgeTests
             Bridges = [new Bridge("report*", NativeRecipe.InterProcessReadWriteLock, Folder)],
         };
 
-    /// <summary>A native client contends for a lock.</summary>
-    /// <returns>Its node.</returns>
+    /// <summary>Creates a contender znode as a native client would.</summary>
+    /// <returns>The path of the contender.</returns>
     private static async Task<string> EnterAsync(VirtualSite site, string name, string tag = "__lock__")
     {
         foreach (string path in (string[])["/app", Folder, $"{Folder}/{name}"])
@@ -298,7 +305,7 @@ public sealed class BridgeTests
         ).Path;
     }
 
-    /// <summary>The contenders at a native lock, in their order.</summary>
+    /// <summary>The paths of a native lock's contenders, in queue order.</summary>
     private static async Task<IReadOnlyList<string>> ContendersAsync(VirtualSite site, string name) =>
         [
             .. (await site.Observer.GetChildrenAsync($"{Folder}/{name}"))!

@@ -1,9 +1,13 @@
 using System.Text;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Configuration;
 
 public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -16,9 +20,9 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Versions_count_from_one_and_the_last_twenty_are_kept_with_their_bodies()
+    public async Task Versions_start_at_one_and_the_last_twenty_are_kept_with_their_bodies()
     {
-        Configuration config = _instances.Start().Configuration;
+        ConfigurationRecipe config = _instances.Start().Configuration;
         for (int i = 1; i <= 25; i++)
         {
             Assert.Equal(i, (await PutAsync(config, "k", $"body {i}"))!.Version);
@@ -52,9 +56,9 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_version_can_take_the_place_of_the_one_with_the_same_comment()
+    public async Task Put_can_replace_the_newest_version_if_it_has_the_same_comment()
     {
-        Configuration config = _instances.Start().Configuration;
+        ConfigurationRecipe config = _instances.Start().Configuration;
         foreach (string comment in new[] { "a", "b", "b", "a" })
         {
             var value = new NewConfig(Encoding.UTF8.GetBytes(comment), "text/plain", "me", comment) { ReplacesSameComment = true };
@@ -71,7 +75,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_body_is_kept_as_long_as_a_version_has_it_and_no_longer()
+    public async Task Body_exists_exactly_as_long_as_a_version_refers_to_it()
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
         var random = new Random(1);
@@ -115,7 +119,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         }
 
         Assert.Equal(20, kept.Count);
-        Configuration fresh = _instances.Start().Configuration;
+        ConfigurationRecipe fresh = _instances.Start().Configuration;
         Assert.Equal(
             kept.Select(version => (version.Version, version.Comment)),
             (await fresh.ListVersionsAsync("k", default))!.Select(version => (version.Version, version.Comment))
@@ -130,9 +134,9 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task Of_many_who_change_the_same_state_one_succeeds()
+    public async Task Only_one_of_many_concurrent_conditional_puts_succeeds()
     {
-        Configuration[] all = [_instances.Start().Configuration, _instances.Start().Configuration];
+        ConfigurationRecipe[] all = [_instances.Start().Configuration, _instances.Start().Configuration];
         ConfigState state = (await PutAsync(all[0], "k", "0"))!;
         for (int round = 1; round <= 5; round++)
         {
@@ -150,10 +154,10 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_long_poll_is_answered_by_the_next_change_and_by_a_removal()
+    public async Task Long_poll_returns_on_the_next_change_and_on_removal()
     {
-        Configuration one = _instances.Start().Configuration;
-        Configuration two = _instances.Start().Configuration;
+        ConfigurationRecipe one = _instances.Start().Configuration;
+        ConfigurationRecipe two = _instances.Start().Configuration;
         Task<ConfigValue?> first = one.GetAsync("k", null, null, s_long, default);
         await Task.WhenAll(PutAsync(two, "other", "x"));
         Assert.False(first.IsCompleted, "it does not exist yet");
@@ -161,47 +165,47 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         ConfigState state = (await PutAsync(two, "k", "1"))!;
         Assert.Equal("1", Text(await Eventually.CompletesAsync("the key is there", first)));
 
-        // Each poll begins before, during or after the change that it waits for.
+        // Each poll races with the change that it waits for.
         for (int i = 2; i <= 40; i++)
         {
             Task<ConfigValue?> poll = one.GetAsync("k", null, [state.Tag], s_long, default);
             state = (await PutAsync(two, "k", $"{i}"))!;
-            Assert.Equal($"{i}", Text(await Eventually.CompletesAsync("the poll is answered", poll)));
+            Assert.Equal($"{i}", Text(await Eventually.CompletesAsync("the poll completes", poll)));
         }
 
         Task<ConfigValue?> last = one.GetAsync("k", null, [state.Tag], s_long, default);
         await two.RemoveAsync("k", StateCondition.None, null);
-        Assert.Null(await Eventually.CompletesAsync("the removal is told", last));
+        Assert.Null(await Eventually.CompletesAsync("the removal is reported", last));
         Assert.Null(await one.GetAsync("k", null, [state.Tag], s_long, default));
         Assert.Null(await one.GetAsync("k", null, null, TimeSpan.FromMilliseconds(1), default));
     }
 
     [Fact]
-    public async Task Whoever_knows_the_state_gets_no_body_and_a_thousand_pollers_are_served()
+    public async Task Known_tag_returns_no_body_and_a_thousand_pollers_share_one_copy_of_the_new_body()
     {
-        Configuration one = _instances.Start().Configuration;
+        ConfigurationRecipe one = _instances.Start().Configuration;
         ConfigState state = (await PutAsync(one, "k", new string('x', 100_000)))!;
         Assert.Null((await one.GetAsync("k", null, [state.Tag], TimeSpan.FromMilliseconds(10), default))!.Body);
         Task<ConfigValue?>[] polls = [.. Enumerable.Range(0, 1_000).Select(_ => one.GetAsync("k", null, [state.Tag], s_long, default))];
 
         await PutAsync(_instances.Start().Configuration, "k", new string('y', 400_000));
 
-        ConfigValue?[] values = await Eventually.CompletesAsync("all are answered", Task.WhenAll(polls));
+        ConfigValue?[] values = await Eventually.CompletesAsync("all calls complete", Task.WhenAll(polls));
         Assert.All(values, value => Assert.Equal(400_000, value!.Body!.Value.Length));
         Assert.Single(values.Select(value => value!.Body).Distinct());
     }
 
     [Fact]
-    public async Task A_page_of_keys_is_of_one_moment()
+    public async Task Page_of_keys_is_a_consistent_snapshot()
     {
-        Configuration one = _instances.Start().Configuration;
-        Configuration two = _instances.Start().Configuration;
+        ConfigurationRecipe one = _instances.Start().Configuration;
+        ConfigurationRecipe two = _instances.Start().Configuration;
         foreach (string key in new[] { "a", "b" })
         {
             await PutAsync(one, key, "0");
         }
 
-        // The second key is never ahead of the first one, and never more than one behind; and a new key is there before either of them tells of it.
+        // The write order means that in any snapshot "b" is equal to "a" or one version behind, and the matching new key already exists.
         Task writing = Task.Run(async () =>
         {
             for (int i = 1; i <= 150; i++)
@@ -228,7 +232,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     [InlineData("release")]
     [InlineData("break")]
     [InlineData("hand over")]
-    public async Task A_key_goes_with_its_lease_and_no_sooner(string end)
+    public async Task Bound_key_is_deleted_when_its_lease_ends_and_not_before(string end)
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -270,7 +274,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task No_more_than_a_hundred_keys_go_with_one_lease()
+    public async Task Lease_accepts_at_most_a_hundred_bound_keys()
     {
         Coordination one = _instances.Start();
         string lease = (
@@ -290,10 +294,10 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task Followers_of_a_prefix_hear_of_each_key_and_never_of_an_older_state_after_a_newer_one()
+    public async Task Prefix_subscription_delivers_only_matching_keys_in_version_order()
     {
-        Configuration one = _instances.Start().Configuration;
-        Configuration two = _instances.Start().Configuration;
+        ConfigurationRecipe one = _instances.Start().Configuration;
+        ConfigurationRecipe two = _instances.Start().Configuration;
         await PutAsync(one, "app.a", "1");
         using Subscription<ConfigEvent> events = await two.ListenAsync("app.", _ => true, null, default);
         ConfigEvent first = Assert.Single(await events.ReadAsync(s_long, default));
@@ -319,11 +323,11 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public Task A_stream_does_not_go_on_with_what_was_before_the_state_with_which_it_began() =>
+    public Task Stream_delivers_no_event_older_than_its_initial_snapshot() =>
         Scenario.PlayAsync(async site =>
         {
-            Configuration one = site.Start().Configuration;
-            Configuration two = site.Start().Configuration;
+            ConfigurationRecipe one = site.Start().Configuration;
+            ConfigurationRecipe two = site.Start().Configuration;
             using Subscription<ConfigEvent> kept = await two.ListenAsync("", _ => true, null, default);
             bool isOver = false;
             Task putting = PutManyAsync();
@@ -353,7 +357,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         });
 
     private static Task<ConfigState?> PutAsync(
-        Configuration config,
+        ConfigurationRecipe config,
         string key,
         string body,
         StateCondition? condition = null,
@@ -366,7 +370,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
             null
         );
 
-    private static async Task<string?> TextAsync(Configuration config, string key, long? version = null) =>
+    private static async Task<string?> TextAsync(ConfigurationRecipe config, string key, long? version = null) =>
         Text(await config.GetAsync(key, version, null, TimeSpan.Zero, default));
 
     private static string? Text(ConfigValue? value) => value is null ? null : Encoding.UTF8.GetString(value.Body!.Value.Span);

@@ -1,18 +1,21 @@
 using System.Text;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Configuration;
 
+[Trait("Category", "Integration")]
 public sealed class ConfigurationWatchTests(ApacheFixture zooKeeper) : IClassFixture<ApacheFixture>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task Ten_thousand_pollers_of_a_key_cost_ZooKeeper_one_watch()
+    public async Task Ten_thousand_pollers_of_a_key_share_one_ZooKeeper_watch()
     {
         await using Instances instances = await Instances.OnAsync(zooKeeper);
-        Configuration one = instances.Start().Configuration;
+        ConfigurationRecipe one = instances.Start().Configuration;
         ConfigState state = (await PutAsync(one, "old"))!;
         Assert.Equal(0, await WatchesAsync());
 
@@ -24,14 +27,14 @@ public sealed class ConfigurationWatchTests(ApacheFixture zooKeeper) : IClassFix
 
         await PutAsync(instances.Start().Configuration, "new");
 
-        ConfigValue?[] values = await Eventually.CompletesAsync("all are answered", Task.WhenAll(polls));
+        ConfigValue?[] values = await Eventually.CompletesAsync("all calls complete", Task.WhenAll(polls));
         Assert.All(values, value => Assert.Equal("new"u8.ToArray(), value!.Body!.Value.ToArray()));
     }
 
-    private static Task<ConfigState?> PutAsync(Configuration config, string body) =>
+    private static Task<ConfigState?> PutAsync(ConfigurationRecipe config, string body) =>
         config.PutAsync("k", new NewConfig(Encoding.UTF8.GetBytes(body), "text/plain", "me", null), StateCondition.None, null);
 
-    /// <summary>Sessions that watch a key, added up over all keys; other things are watched as well.</summary>
+    /// <summary>The number of watches that the server has on configuration keys.</summary>
     private async Task<int> WatchesAsync()
     {
         string[] lines = (await ((ZooKeeperServer)zooKeeper.Server).AskAsync("wchp")).Split('\n');

@@ -1,11 +1,17 @@
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
 using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Configuration;
 
-/// <summary>Bodies of more than 512 KiB, which are in pieces.</summary>
+/// <summary>Bodies of more than 512 KiB, which are stored in pieces.</summary>
 public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private const string Pieces = "/lockservice/pieces";
@@ -17,10 +23,10 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Versions_come_back_as_they_were_put_and_their_pieces_go_with_the_last_one_that_has_them()
+    public async Task Large_versions_round_trip_and_their_pieces_are_deleted_with_the_last_version_that_uses_them()
     {
-        Configuration one = _instances.Start().Configuration;
-        Configuration two = _instances.Start().Configuration;
+        ConfigurationRecipe one = _instances.Start().Configuration;
+        ConfigurationRecipe two = _instances.Start().Configuration;
         NewConfig[] values = [NewValue(1, 1_500_000), NewValue(2, (512 * 1024) + 1), NewValue(3, 512 * 1024)];
         foreach (NewConfig value in values)
         {
@@ -39,7 +45,7 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await one.PutAsync("k", NewValue(i, 10), StateCondition.None, null);
         }
 
-        // Version 4 has the body of version 1, and is the oldest one that is left.
+        // Version 4 is the oldest remaining version, and shares the body of version 1.
         await one.SweepAsync(default);
         Assert.Equal(values[0].Body.ToArray(), await ReadAsync(one, "k", 4));
         Assert.Equal(1, await CountAsync());
@@ -49,9 +55,9 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Text_takes_a_part_of_its_size_and_lists_leave_it_out()
+    public async Task Large_text_is_compressed_and_omitted_from_lists()
     {
-        Configuration config = _instances.Start().Configuration;
+        ConfigurationRecipe config = _instances.Start().Configuration;
         byte[] text = [.. Enumerable.Range(0, 200_000).SelectMany(i => System.Text.Encoding.ASCII.GetBytes($"\"id\": {i}, "))];
         await config.PutAsync("a", new NewConfig(text, "text/plain", "me", null), StateCondition.None, null);
         await config.PutAsync("b", NewValue(1, 10), StateCondition.None, null);
@@ -70,7 +76,7 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Lost_answers_in_the_middle_leave_one_version_and_its_pieces()
+    public async Task Lost_replies_during_an_upload_leave_one_version_and_one_set_of_pieces()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         NewConfig value = NewValue(1, 4_000_000);
@@ -97,9 +103,9 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Of_two_writers_one_succeeds_and_the_pieces_of_the_other_go()
+    public async Task Pieces_of_the_losing_concurrent_put_are_deleted()
     {
-        Configuration[] all = [_instances.Start().Configuration, _instances.Start().Configuration];
+        ConfigurationRecipe[] all = [_instances.Start().Configuration, _instances.Start().Configuration];
         NewConfig[] values = [NewValue(1, 1_000_000), NewValue(2, 1_000_000)];
 
         ConfigState?[] states = await Task.WhenAll(
@@ -112,9 +118,9 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task What_has_no_room_is_refused_before_anything_is_written()
+    public async Task Body_over_the_quota_is_rejected_before_any_piece_is_written()
     {
-        Configuration config = _instances.Start(change: options => options with { ZooKeeperMegabytes = 4 }).Configuration;
+        ConfigurationRecipe config = _instances.Start(change: options => options with { ZooKeeperMegabytes = 4 }).Configuration;
         await config.PutAsync("k", NewValue(1, 10), StateCondition.None, null);
 
         await Eventually.TrueAsync("the limits are known", async () =>
@@ -130,13 +136,22 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Pieces_that_nobody_has_taken_for_long_are_removed_and_no_version_can_take_them_any_more()
+    public async Task Sweep_deletes_abandoned_pieces_and_a_late_put_cannot_claim_them()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         var clock = new ManualClock();
-        var sweeper = new BodyPieces(instance.Services with { Clock = clock }, new ConfigBodies(instance.Services));
+        var sweeper = new BodyPieces(
+            instance.Get<StoreReader>(),
+            instance.Get<BatchedReads>(),
+            instance.Get<CommitPipelines>(),
+            instance.Get<StoreQuotas>(),
+            instance.Get<BackgroundCleanups>(),
+            instance.Get<CoordinationOptions>(),
+            clock,
+            instance.Get<ConfigBodies>()
+        );
         NewConfig value = NewValue(1, 1_000_000);
-        ConfigPart part = instance.Configuration.Borrow("k");
+        ConfigParticipant part = instance.Configuration.Enlist("k");
 
         await Assert.ThrowsAnyAsync<CoordinationException>(() => instance.Configuration.Pieces.RunAsync([value], default, async _ =>
             {
@@ -147,17 +162,20 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                 clock.Advance(TimeSpan.FromMinutes(2));
                 await sweeper.SweepAsync(default);
                 Assert.Empty((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
-                return await new MultiDocumentTransaction(instance.Services, [part]).RunAsync(
-                    () => part.Put(value) is not null,
-                    _ => { },
-                    Deadline.After(TimeSpan.FromSeconds(1), TimeProvider.System)
-                );
+                return await instance
+                    .Get<TransactionRunner>()
+                    .RunAsync(
+                        [part],
+                        () => part.Put(value) is not null,
+                        _ => { },
+                        Deadline.After(TimeSpan.FromSeconds(1), TimeProvider.System)
+                    );
             }));
 
         Assert.Null(await instance.Configuration.GetAsync("k", null, null, TimeSpan.Zero, default));
     }
 
-    /// <summary>Half of it is text, and half of it nothing can make smaller.</summary>
+    /// <summary>A body that is half random bytes and half zeros, so that only some pieces can be compressed.</summary>
     private static NewConfig NewValue(int seed, int size)
     {
         byte[] body = new byte[size];
@@ -165,7 +183,7 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         return new NewConfig(body, "application/octet-stream", "me", null);
     }
 
-    private static async Task<byte[]> ReadAsync(Configuration config, string key, long? version = null)
+    private static async Task<byte[]> ReadAsync(ConfigurationRecipe config, string key, long? version = null)
     {
         ConfigValue value = (await config.GetAsync(key, version, null, TimeSpan.Zero, default))!;
         if (value.Pieces is null)

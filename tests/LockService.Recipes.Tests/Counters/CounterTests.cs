@@ -1,7 +1,8 @@
+using LockService.Recipes.Counters;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Counters;
 
 public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
@@ -10,7 +11,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Fact]
-    public async Task The_first_increment_creates_the_counter_as_kazoo_would_write_it()
+    public async Task First_increment_creates_the_counter_in_kazoo_format()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Assert.Null(await instance.Counters.GetAsync("c", s_never));
@@ -25,7 +26,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_counter_that_kazoo_made_but_never_counted_starts_at_the_callers_initial_value()
+    public async Task Empty_counter_znode_from_kazoo_starts_at_the_initial_value()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
@@ -39,7 +40,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [InlineData("1.5")]
     [InlineData("five")]
     [InlineData("9223372036854775808")]
-    public async Task A_node_that_is_no_counter_is_left_alone(string data)
+    public async Task Znode_with_invalid_data_is_rejected_and_left_unchanged(string data)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
@@ -53,7 +54,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [Theory]
     [InlineData(10, 3, 12)]
     [InlineData(-10, -3, -12)]
-    public async Task An_increment_beyond_its_bounds_changes_nothing_and_tells_the_present_value(long start, long by, long bound)
+    public async Task Increment_beyond_its_bounds_changes_nothing_and_returns_the_current_value(long start, long by, long bound)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, s_never);
@@ -77,7 +78,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [InlineData(long.MaxValue, 1)]
     [InlineData(long.MinValue, -1)]
     [InlineData(-2, long.MinValue)]
-    public async Task An_increment_beyond_64_bits_changes_nothing(long start, long by)
+    public async Task Increment_that_overflows_64_bits_changes_nothing(long start, long by)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, s_never);
@@ -89,7 +90,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_refused_first_increment_creates_nothing()
+    public async Task Rejected_first_increment_does_not_create_the_counter()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -99,7 +100,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Concurrent_increments_travel_together_and_each_gets_a_value_of_its_own_in_order_of_arrival()
+    public async Task Concurrent_increments_are_batched_and_get_distinct_values_in_arrival_order()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
@@ -114,7 +115,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Each_of_concurrent_increments_is_checked_against_its_own_bounds()
+    public async Task Each_batched_increment_is_checked_against_its_bounds()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -127,7 +128,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_refusal_reflects_what_another_instance_did_before()
+    public async Task Increment_is_not_rejected_on_a_stale_cached_value()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -140,7 +141,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_counter_that_was_deleted_behind_our_back_starts_anew()
+    public async Task Counter_deleted_directly_in_ZooKeeper_restarts_from_zero()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
@@ -150,7 +151,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_value_is_waited_for_also_if_the_counter_does_not_exist_yet()
+    public async Task Wait_for_a_range_works_before_the_counter_exists()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);

@@ -1,16 +1,17 @@
+using LockService.Recipes.Elections;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Elections;
 
-/// <summary>What candidates and leaders are told when something happens at the worst moment.</summary>
+/// <summary>Election results under races and connection faults.</summary>
 public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task V2_if_the_named_successor_leaves_and_stands_once_more_it_leads_all_the_same()
+    public async Task Named_successor_that_withdraws_and_campaigns_again_is_still_elected()
     {
         await using TestInstance here = await TestInstance.StartAsync(zookeeper);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, here.Chroot);
@@ -25,7 +26,7 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Task struck = here.Proxy.CutBeforeForwarding(RequestKind.Multi);
         here.Proxy.Refuse();
         Task<bool> resigning = here.Elections.ResignAsync("e", leader.LeaseId, "named", null);
-        await Eventually.CompletesAsync("the resignation is under way", struck);
+        await Eventually.CompletesAsync("the resignation is in flight", struck);
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
@@ -37,19 +38,19 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
     }
 
     [Fact]
-    public Task A_candidate_that_others_saw_lead_is_not_told_that_it_was_not_elected() =>
+    public Task Candidate_that_was_visible_as_leader_receives_an_elected_result() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Elections here = site.Start(options => options with { StoreDeadline = TimeSpan.FromSeconds(4) }, network).Elections;
-            Elections elsewhere = site.Start().Elections;
+            ElectionRecipe here = site.Start(options => options with { StoreDeadline = TimeSpan.FromSeconds(4) }, network).Elections;
+            ElectionRecipe elsewhere = site.Start().Elections;
             Leadership leader = await ElectionTests.ElectedAsync(here.CampaignAsync("e", ElectionTests.Candidate("old"), default));
             Task<CampaignResult> next = here.CampaignAsync("e", ElectionTests.Candidate("next", wait: TimeSpan.FromSeconds(4)), default);
             await site.PassAsync(TimeSpan.FromSeconds(1));
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(5));
             Task<bool> resigning = here.ResignAsync("e", leader.LeaseId, null, null);
-            await Eventually.TrueAsync("the answer is lost", () => !network.IsFaultWaiting);
+            await Eventually.TrueAsync("the reply is lost", () => !network.IsFaultWaiting);
             await Eventually.TrueAsync("the next one leads", async () =>
                 (await elsewhere.GetAsync("e", default)).Leader?.Candidate == "next"
             );
@@ -60,11 +61,11 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         });
 
     [Fact]
-    public Task A_renewal_that_was_done_is_not_answered_as_if_it_was_not() =>
+    public Task Renewal_followed_by_a_failed_read_reports_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Elections here = site.Start(network: network).Elections;
+            ElectionRecipe here = site.Start(network: network).Elections;
             Leadership leader = await ElectionTests.ElectedAsync(here.CampaignAsync("e", ElectionTests.Candidate("a"), default));
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(TimeSpan.FromMinutes(1));
@@ -75,14 +76,14 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         });
 
     [Fact]
-    public Task A_value_that_was_proclaimed_is_not_answered_as_if_it_was_not() =>
+    public Task Proclamation_followed_by_a_failed_read_reports_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Elections here = site.Start(network: network).Elections;
+            ElectionRecipe here = site.Start(network: network).Elections;
             Leadership leader = await ElectionTests.ElectedAsync(here.CampaignAsync("e", ElectionTests.Candidate("a"), default));
             await site.PassAsync(TimeSpan.FromSeconds(1.3));
-            // The instance knows the queue then, and reads nothing before its next write.
+            // This caches the election's document, so that the next write needs no read before it.
             await here.ProclaimAsync("e", leader.LeaseId, "1"u8.ToArray(), null, default);
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(TimeSpan.FromMinutes(1));
@@ -94,11 +95,11 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         });
 
     [Fact]
-    public Task A_leader_that_came_again_with_another_value_is_not_told_that_nothing_was_done() =>
+    public Task Interrupted_recampaign_that_changed_the_value_is_never_reported_as_not_applied() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            (Elections here, Elections elsewhere) = (site.Start(network: network).Elections, site.Start().Elections);
+            (ElectionRecipe here, ElectionRecipe elsewhere) = (site.Start(network: network).Elections, site.Start().Elections);
             await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
                 CampaignOptions options = ElectionTests.Candidate("a") with { Ttl = TimeSpan.FromHours(1) };

@@ -1,9 +1,11 @@
 using System.Text;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Elections;
 
 public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -15,10 +17,10 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task The_first_candidate_leads_and_everybody_sees_its_value_and_a_refused_one_never_led()
+    public async Task First_candidate_leads_with_a_visible_value_and_a_rejected_candidate_causes_no_event()
     {
-        Elections one = _instances.Start().Elections;
-        Elections two = _instances.Start().Elections;
+        ElectionRecipe one = _instances.Start().Elections;
+        ElectionRecipe two = _instances.Start().Elections;
         using Subscription<ElectionEvent> events = await two.ListenAsync("e", null, default);
         await events.ReadAsync(s_long, default);
         Leadership first = await ElectedAsync(one.CampaignAsync("e", Candidate("a", "{\"at\":1}"), default));
@@ -39,9 +41,9 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task Candidates_lead_in_the_order_in_which_they_came_under_rising_terms()
+    public async Task Candidates_lead_in_arrival_order_with_increasing_terms()
     {
-        Elections[] all = [_instances.Start().Elections, _instances.Start().Elections];
+        ElectionRecipe[] all = [_instances.Start().Elections, _instances.Start().Elections];
         Leadership leader = await ElectedAsync(all[0].CampaignAsync("e", Candidate("0"), default));
         var standing = new List<Task<CampaignResult>>();
         for (int i = 1; i <= 4; i++)
@@ -63,10 +65,10 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_named_successor_leads_next_wherever_it_waits_and_the_others_keep_their_order(bool sameInstance)
+    public async Task Named_successor_leads_next_on_any_instance_and_the_others_keep_their_order(bool sameInstance)
     {
-        Elections one = _instances.Start().Elections;
-        Elections two = sameInstance ? one : _instances.Start().Elections;
+        ElectionRecipe one = _instances.Start().Elections;
+        ElectionRecipe two = sameInstance ? one : _instances.Start().Elections;
         Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
         Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
         await StandAsync(one, 1);
@@ -80,7 +82,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Leadership next = await ElectedAsync(named);
         Assert.True(next.Term > leader.Term, "terms rise");
         Assert.Equal(["first", "second"], (await one.GetAsync("e", default)).Candidates);
-        Assert.False(first.IsCompleted || second.IsCompleted, "somebody leads beside the successor");
+        Assert.False(first.IsCompleted || second.IsCompleted, "another candidate leads besides the successor");
         await two.ResignAsync("e", next.LeaseId, "nobody", null);
         next = await ElectedAsync(first);
         await one.ResignAsync("e", next.LeaseId, null, null);
@@ -88,19 +90,19 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public Task V2_if_the_named_successor_leaves_the_first_in_line_leads() =>
+    public Task First_candidate_leads_if_the_instance_of_the_named_successor_is_unresponsive() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Elections one = site.Start().Elections;
-            Elections away = site.Start(network: network).Elections;
+            ElectionRecipe one = site.Start().Elections;
+            ElectionRecipe away = site.Start(network: network).Elections;
             Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
             Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
             await StandAsync(one, 1);
             Task<CampaignResult> named = away.CampaignAsync("e", Candidate("named", wait: s_long), default);
             await StandAsync(one, 2);
 
-            // It stands still when it is its turn, as if its machine had gone.
+            // The successor's instance stalls just before the handover, as if its host had vanished.
             network.Stall(TimeSpan.FromSeconds(20));
             await one.ResignAsync("e", leader.LeaseId, "named", null);
             TimeSpan resigned = site.Now;
@@ -111,11 +113,11 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public Task If_the_named_successor_gives_up_at_that_moment_the_first_in_line_leads_at_once() =>
+    public Task First_candidate_leads_at_once_if_the_named_successor_withdraws_during_the_resignation() =>
         Scenario.PlayAsync(async site =>
         {
-            Elections one = site.Start().Elections;
-            Elections two = site.Start().Elections;
+            ElectionRecipe one = site.Start().Elections;
+            ElectionRecipe two = site.Start().Elections;
             for (TimeSpan after = TimeSpan.Zero; ; after += TimeSpan.FromMilliseconds(0.1))
             {
                 using var leaving = new CancellationTokenSource();
@@ -130,7 +132,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
                 await site.PassAsync(after);
                 if (named.IsCompleted)
                 {
-                    // It leads: there is no later moment.
+                    // The successor is already elected, so all moments of the race have been tried.
                     return;
                 }
 
@@ -144,11 +146,11 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public Task V1_a_value_is_changed_by_the_leader_only_and_that_does_not_renew_its_lease() =>
+    public Task Only_the_leader_can_proclaim_and_proclaiming_does_not_renew_its_lease() =>
         Scenario.PlayAsync(async site =>
         {
-            Elections one = site.Start().Elections;
-            Elections two = site.Start().Elections;
+            ElectionRecipe one = site.Start().Elections;
+            ElectionRecipe two = site.Start().Elections;
             var ttl = TimeSpan.FromSeconds(4);
             Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", ttl: ttl), default));
             TimeSpan began = site.Now;
@@ -157,7 +159,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
 
             for (int proclaimed = 0; proclaimed < 30; proclaimed++)
             {
-                // Through both instances, one of which has never seen the lease before.
+                // Alternate between the instances, one of which has not seen the lease before.
                 Leadership? still = await (proclaimed % 2 == 0 ? two : one).ProclaimAsync(
                     "e",
                     leader.LeaseId,
@@ -178,10 +180,10 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public async Task A_renewal_keeps_what_was_proclaimed()
+    public async Task Renewal_keeps_the_proclaimed_value()
     {
-        Elections one = _instances.Start().Elections;
-        Elections two = _instances.Start().Elections;
+        ElectionRecipe one = _instances.Start().Elections;
+        ElectionRecipe two = _instances.Start().Elections;
         Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", "1"), default));
         await one.ProclaimAsync("e", leader.LeaseId, "[2]"u8.ToArray(), null, default);
 
@@ -191,13 +193,13 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task A_long_poll_is_answered_by_a_leader_of_a_later_term_or_when_its_time_is_over()
+    public async Task Long_poll_returns_on_a_later_term_or_on_timeout()
     {
-        Elections one = _instances.Start().Elections;
-        Elections two = _instances.Start().Elections;
+        ElectionRecipe one = _instances.Start().Elections;
+        ElectionRecipe two = _instances.Start().Elections;
         Task<ElectionState> any = two.WaitForLeaderAsync("e", after: 0, s_long, default);
         Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a"), default));
-        Assert.Equal(leader.Term, (await Eventually.CompletesAsync("a first leader is told", any)).Leader!.Term);
+        Assert.Equal(leader.Term, (await Eventually.CompletesAsync("the first leader is reported", any)).Leader!.Term);
         Assert.Equal(leader.Term, (await two.WaitForLeaderAsync("e", leader.Term, TimeSpan.FromMilliseconds(200), default)).Leader!.Term);
         Task<ElectionState> later = two.WaitForLeaderAsync("e", leader.Term, s_long, default);
         Task<CampaignResult> next = one.CampaignAsync("e", Candidate("b", wait: s_long), default);
@@ -206,14 +208,14 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
 
         await one.ResignAsync("e", leader.LeaseId, null, null);
 
-        Assert.Equal((await ElectedAsync(next)).Term, (await Eventually.CompletesAsync("the next leader is told", later)).Leader!.Term);
+        Assert.Equal((await ElectedAsync(next)).Term, (await Eventually.CompletesAsync("the next leader is reported", later)).Leader!.Term);
     }
 
     [Fact]
-    public Task Events_tell_what_leaders_do_and_how_they_end() =>
+    public Task Events_report_election_proclamation_and_loss_of_the_lease() =>
         Scenario.PlayAsync(async site =>
         {
-            Elections elections = site.Start().Elections;
+            ElectionRecipe elections = site.Start().Elections;
             using Subscription<ElectionEvent> events = await elections.ListenAsync("e", null, default);
             Assert.Null(Assert.Single(await events.ReadAsync(s_long, default)).State!.Leader);
 
@@ -231,9 +233,9 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_value_is_told_when_it_is_again_what_it_was_at_the_election(bool renewed)
+    public async Task Proclaiming_the_original_value_again_raises_an_event(bool renewed)
     {
-        Elections elections = _instances.Start().Elections;
+        ElectionRecipe elections = _instances.Start().Elections;
         Leadership leader = await ElectedAsync(elections.CampaignAsync("e", Candidate("a", "1"), default));
         await elections.ProclaimAsync("e", leader.LeaseId, "2"u8.ToArray(), null, default);
         using Subscription<ElectionEvent> events = await elections.ListenAsync("e", null, default);
@@ -252,10 +254,10 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task A_repeated_request_is_answered_alike_and_done_once()
+    public async Task Retries_with_the_same_key_are_applied_once_and_return_the_same_result()
     {
-        Elections one = _instances.Start().Elections;
-        Elections two = _instances.Start().Elections;
+        ElectionRecipe one = _instances.Start().Elections;
+        ElectionRecipe two = _instances.Start().Elections;
         Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", "1") with { Key = Key("c") }, default));
         await one.ProclaimAsync("e", leader.LeaseId, "2"u8.ToArray(), Key("p"), default);
 
@@ -272,7 +274,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task An_election_and_a_lock_of_one_name_know_nothing_of_each_other()
+    public async Task Election_and_lock_with_the_same_name_are_independent()
     {
         Coordination instance = _instances.Start();
         Leadership leader = await ElectedAsync(instance.Elections.CampaignAsync("e", Candidate("a"), default));
@@ -294,7 +296,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         };
 
     internal static async Task<Leadership> ElectedAsync(Task<CampaignResult> campaign) =>
-        Assert.IsType<CampaignResult.Elected>(await Eventually.CompletesAsync("the campaign is answered", campaign)).Leadership;
+        Assert.IsType<CampaignResult.Elected>(await Eventually.CompletesAsync("the campaign completes", campaign)).Leadership;
 
     private static async Task<ElectionEvent[]> ReadAsync(Subscription<ElectionEvent> events, int count)
     {
@@ -307,7 +309,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         return [.. read];
     }
 
-    private static Task StandAsync(Elections elections, int count) =>
+    private static Task StandAsync(ElectionRecipe elections, int count) =>
         Eventually.TrueAsync($"{count} stand", async () => (await elections.GetAsync("e", default)).Candidates.Count == count);
 
     private static KeyedRequest Key(string key) => IdempotentRequestsTests.Request(key);

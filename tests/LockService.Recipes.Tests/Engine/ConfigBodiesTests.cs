@@ -1,10 +1,13 @@
+using LockService.Recipes.Configuration.Storage;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>What is kept of bodies for the next reader. Whether a body is kept shows when its node is gone: it can be read only if it is.</summary>
+/// <summary>
+/// The cache of configuration bodies. The tests detect a cached body by deleting its znode: the read then succeeds only from the cache.
+/// </summary>
 public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private const int MaxBytes = 100_000;
@@ -15,14 +18,14 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task InitializeAsync()
     {
         _instance = await TestInstance.StartAsync(zooKeeper);
-        _bodies = new ConfigBodies(_instance.Services, MaxBytes);
+        _bodies = new ConfigBodies(_instance.Store, _instance.Options, MaxBytes);
         await _bodies.EnsureParentAsync(_instance.Direct, default);
     }
 
     public async Task DisposeAsync() => await _instance.DisposeAsync();
 
     [Fact]
-    public async Task Bodies_without_bytes_take_room_too()
+    public async Task Empty_bodies_count_towards_the_cache_capacity()
     {
         StoredVersion first = await PutAsync(0);
         Assert.Equal(0, await ReadAsync(first));
@@ -36,7 +39,7 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Bodies_that_are_gone_take_no_room()
+    public async Task Reads_of_deleted_bodies_do_not_evict_cached_ones()
     {
         StoredVersion kept = await PutAsync(10);
         StoredVersion removed = await PutAsync(MaxBytes / 2);
@@ -52,13 +55,13 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_read_that_fails_after_its_readers_have_left_is_made_again_for_the_next()
+    public async Task Read_that_fails_after_its_callers_were_cancelled_is_not_cached()
     {
         var first = new TaskCompletionSource<ReadOnlyMemory<byte>?>();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
             _bodies.ReadAsync("body", 3, _ => first.Task, new CancellationToken(canceled: true))
         );
-        first.SetException(new StoreUnavailableException("ZooKeeper is away."));
+        first.SetException(new StoreUnavailableException("ZooKeeper is unavailable."));
 
         Assert.Equal(3, (await _bodies.ReadAsync("body", 3, _ => Task.FromResult<ReadOnlyMemory<byte>?>(new byte[3]), default))?.Length);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
-using LockService.Recipes.Engine;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Store.Commit;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
@@ -7,7 +8,7 @@ using LockService.ZooKeeper;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
 public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
@@ -16,7 +17,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Fact]
-    public async Task An_increment_whose_reply_was_lost_counts_once()
+    public async Task Increment_with_a_lost_reply_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
@@ -30,7 +31,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public async Task The_creating_increment_whose_reply_was_lost_counts_once()
+    public async Task First_increment_with_a_lost_reply_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
@@ -44,7 +45,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public async Task An_increment_that_was_cut_off_counts_once()
+    public async Task Increment_with_a_lost_request_is_applied_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
@@ -56,7 +57,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public Task Without_ZooKeeper_an_increment_fails_within_its_deadline_and_never_happens() =>
+    public Task Increment_during_an_outage_fails_at_its_deadline_and_is_never_applied() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -77,7 +78,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
         });
 
     [Fact]
-    public async Task No_increment_of_two_instances_is_lost_or_doubled_over_random_losses()
+    public async Task Random_connection_faults_on_two_instances_neither_lose_nor_duplicate_increments()
     {
         int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
@@ -105,20 +106,20 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
                 _ => victim.Proxy.DropNextReply(RequestKind.Any),
             };
             await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
-            // A fault that strikes before anything was answered would hit the same change again, until its deadline.
+            // Wait for progress. Otherwise the next fault could hit the same write again and again until its deadline.
             int before = Volatile.Read(ref answered);
-            await Eventually.TrueAsync("the increments go on", () => done.IsCompleted || Volatile.Read(ref answered) > before + 32);
+            await Eventually.TrueAsync("the increments continue", () => done.IsCompleted || Volatile.Read(ref answered) > before + 32);
         }
 
         await enough.CancelAsync();
-        await Eventually.CompletesAsync("all increments are answered", done, TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("all increments complete", done, TimeSpan.FromMinutes(2));
         long[] values = [.. (await Task.WhenAll(workers)).SelectMany(results => results).Select(result => result.Value)];
         Assert.Equal(Enumerable.Range(1, values.Length).Select(value => (long)value), values.Order());
         Assert.Equal(values.Length.ToString(CultureInfo.InvariantCulture), await one.TextAsync(Path));
     }
 
     [Fact]
-    public async Task An_increment_survives_the_end_of_the_session()
+    public async Task Increment_is_applied_once_across_a_session_expiry()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
@@ -129,20 +130,20 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
         await instance.KillSessionAsync();
         instance.Proxy.Admit();
 
-        Assert.Equal(2, (await Eventually.CompletesAsync("the increment is answered", increment)).Value);
+        Assert.Equal(2, (await Eventually.CompletesAsync("the increment completes", increment)).Value);
         Assert.Equal("2", await instance.TextAsync(Path));
     }
 
     [Theory]
     [InlineData(RequestKind.Multi, false)]
     [InlineData(RequestKind.Multi, true)]
-    public async Task A_setting_whose_reply_was_lost_happens_once(RequestKind kind, bool beforeForwarding)
+    public async Task Set_with_a_lost_request_or_reply_is_applied_once(RequestKind kind, bool beforeForwarding)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         CounterState first = (await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never))!;
         Task struck = beforeForwarding ? instance.Proxy.CutBeforeForwarding(kind) : instance.Proxy.DropNextReply(kind);
 
-        // Carried out twice it would not find its condition the second time.
+        // If the set were executed twice, its precondition would fail the second time.
         CounterState? set = await instance.Counters.SetAsync("c", 2, new StateCondition(true, [first.Version]), s_never);
 
         Assert.Equal(await instance.Counters.GetAsync("c", s_never), set);
@@ -151,7 +152,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public async Task A_removal_whose_reply_was_lost_is_told_as_done()
+    public async Task Removal_with_a_lost_reply_reports_success()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.SetAsync("c", 1, StateCondition.None, s_never);
@@ -166,7 +167,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_removal_and_a_setting_survive_the_end_of_the_session(bool removal)
+    public async Task Removal_and_set_are_applied_once_across_a_session_expiry(bool removal)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using TestInstance other = await TestInstance.StartAsync(zookeeper, instance.Chroot);
@@ -178,11 +179,11 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
             ? instance.Counters.RemoveAsync("c", condition, s_never)
             : instance.Counters.SetAsync("c", 2, condition, s_never);
         await dropped;
-        // While it does not know yet, another instance goes on from what it did.
+        // Another instance changes the counter while the first one does not know the outcome yet.
         IncrementResult next = await other.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
         await instance.KillSessionAsync();
         instance.Proxy.Admit();
-        await Eventually.CompletesAsync("the change is answered", change);
+        await Eventually.CompletesAsync("the change completes", change);
 
         bool done = change is Task<RemoveResult> removed
             ? await removed == RemoveResult.Removed
@@ -193,15 +194,15 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public void The_version_that_means_any_version_is_never_expected_and_never_reached()
+    public void Znode_is_recreated_before_its_version_reaches_minus_one()
     {
         var last = new DocumentNode<long?>(7, -2, 100, 1_000);
         CommitResult written = new(ErrorCode.Ok, -1, 101) { CommittedAtMs = 1_001 };
 
         AtomicWrite change = last.AddChangeTo(new AtomicWrite(Path), "8"u8.ToArray(), Path);
 
-        Assert.Equal(new UnitOperation.Delete(Path, -2), change.Operations[0]);
-        Assert.IsType<UnitOperation.Create>(change.Operations[1]);
+        Assert.True(change.Operations[0] is WriteOperation.Delete { Path: Path, Version: -2 });
+        Assert.IsType<WriteOperation.Create>(change.Operations[1]);
         Assert.Equal(new DocumentNode<long?>(8, 0, 101, 1_001), last.After(8, written));
         Assert.Equal(int.MinValue, new DocumentNode<long?>(7, int.MaxValue, 100, 1_000).After(8, written).Version);
     }

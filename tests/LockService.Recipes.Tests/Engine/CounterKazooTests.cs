@@ -1,11 +1,13 @@
 using System.Globalization;
+using LockService.Recipes.Counters;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>kazoo's Counter and ours on the same node.</summary>
+/// <summary>Interoperability with kazoo's Counter on the same znode.</summary>
+[Trait("Category", "Integration")]
 public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Counter = "zk.Counter('/lockservice/counters/c')";
@@ -13,7 +15,7 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
     private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Fact]
-    public async Task Each_reads_and_changes_what_the_other_wrote()
+    public async Task Service_and_kazoo_read_and_change_each_others_values()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using Kazoo kazoo = Start(instance);
@@ -31,14 +33,14 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task No_increment_of_either_is_lost_while_they_contend()
+    public async Task Concurrent_increments_by_the_service_and_kazoo_are_all_counted()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await using Kazoo kazoo = Start(instance);
         await instance.Counters.IncrementAsync("c", new IncrementOptions { By = 0 }, s_never);
         using var enough = new CancellationTokenSource();
 
-        // kazoo gives up after a collision that it meets again and again; programs that use it call again.
+        // kazoo gives up after repeated conflicts, so retry as an application would.
         Task<List<IncrementResult>> ours = IncrementUntilAsync(instance, enough.Token);
         long[] theirs =
         [
@@ -69,7 +71,7 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
         {
             IncrementResult ours = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
             results.Add(ours);
-            // kazoo has no line to stand in, and would come too late again and again on a slow machine. So it goes first now.
+            // kazoo does not take part in turn taking and could starve on a slow machine, so wait for its next increment.
             while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", s_never))?.Value == ours.Value) { }
         }
 

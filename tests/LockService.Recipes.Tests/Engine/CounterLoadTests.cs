@@ -1,15 +1,16 @@
+using LockService.Recipes.Counters;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>What a counter does when much is asked of it.</summary>
+/// <summary>The limits on a counter's queue of pending changes.</summary>
 public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
 
     [Fact]
-    public async Task More_than_20_000_changes_are_refused_at_once_and_2_000_share_a_write()
+    public async Task Changes_beyond_20000_pending_are_rejected_and_2000_share_one_write()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: TimeSpan.FromSeconds(60));
         Task<IncrementResult> first = await StallAsync(instance);
@@ -21,18 +22,18 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
 
         instance.Proxy.Resume();
         IncrementResult[] results = await Eventually.CompletesAsync(
-            "those that waited are answered",
+            "the waiting calls complete",
             Task.WhenAll(waiting),
             TimeSpan.FromMinutes(1)
         );
         await first;
         Assert.Equal(Enumerable.Range(3, 19_999), results.Select(result => (int)result.Value));
-        // The creation is version 0. Then one write for the first, and ten for the others.
+        // The creation is version 0. One write follows for the first increment, and ten for the others.
         Assert.Equal(11, (await instance.Direct.ExistsAsync(Path))!.Value.Version);
     }
 
     [Fact]
-    public async Task Callers_who_leave_do_not_let_the_line_of_a_counter_grow_without_end()
+    public async Task Cancelled_changes_count_towards_the_limit_on_pending_changes()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: TimeSpan.FromSeconds(60));
         Task<IncrementResult> first = await StallAsync(instance);
@@ -47,15 +48,13 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
         instance.Proxy.Resume();
         Assert.Equal(
             [2, 3],
-            (await Eventually.CompletesAsync("the callers that stayed are answered", Task.WhenAll(first, last))).Select(result =>
-                result.Value
-            )
+            (await Eventually.CompletesAsync("the remaining calls complete", Task.WhenAll(first, last))).Select(result => result.Value)
         );
         Assert.Equal("3", await instance.TextAsync(Path));
     }
 
-    /// <summary>A counter whose next write is at the server, and whose line is empty behind it.</summary>
-    /// <returns>The call of that write.</returns>
+    /// <summary>Stalls the reply to one write of the counter, so that further changes queue up behind it.</summary>
+    /// <returns>The stalled increment.</returns>
     private static async Task<Task<IncrementResult>> StallAsync(TestInstance instance)
     {
         await IncrementAsync(instance);
@@ -68,11 +67,11 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
     private static async Task IsRefusedAsync(TestInstance instance, string name) =>
         await Assert.ThrowsAsync<StoreUnavailableException>(() =>
             Eventually.CompletesAsync(
-                "one more is refused",
+                "one more change is rejected",
                 instance.Counters.IncrementAsync(name, new IncrementOptions(), CancellationToken.None)
             )
         );
 
-    private static Task<IncrementResult> IncrementAsync(TestInstance instance, CancellationToken cancellation = default) =>
-        instance.Counters.IncrementAsync("c", new IncrementOptions(), cancellation);
+    private static Task<IncrementResult> IncrementAsync(TestInstance instance, CancellationToken cancellationToken = default) =>
+        instance.Counters.IncrementAsync("c", new IncrementOptions(), cancellationToken);
 }

@@ -1,10 +1,11 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>Setting and removing counters, and what removal leaves behind.</summary>
+/// <summary>Setting, listing and removing counters, and their tombstones.</summary>
 public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
@@ -14,7 +15,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     private static readonly StateCondition s_mustNotExist = new(Exists: false);
 
     [Fact]
-    public async Task A_counter_is_set_and_read_as_the_answer_says()
+    public async Task Set_returns_the_same_state_as_a_later_read()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -28,7 +29,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_removed_counter_is_no_counter_and_its_version_goes_on()
+    public async Task Removed_counter_is_not_found_and_its_znode_version_keeps_counting()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         CounterState? before = await SetAsync(instance, 5);
@@ -47,7 +48,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_change_on_a_version_from_before_a_removal_builds_on_what_came_after()
+    public async Task Increment_with_a_version_cached_before_a_removal_applies_to_the_recreated_counter()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -56,7 +57,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
             await one.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
         }
 
-        // As many changes as the first instance has seen: a node made again would be at the version that it knows.
+        // Without a tombstone, these writes would bring the re-created znode to the version that the first instance has cached (ABA).
         await RemoveAsync(two);
         for (int i = 0; i < 3; i++)
         {
@@ -67,7 +68,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Conditions_hold_for_the_present_state_alone()
+    public async Task Preconditions_match_only_the_current_state()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Assert.Null(await SetAsync(instance, 1, s_mustExist));
@@ -86,7 +87,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_condition_reflects_what_another_instance_did_before()
+    public async Task Precondition_is_not_evaluated_on_a_stale_cached_version()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -98,7 +99,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Of_many_who_set_on_the_same_version_one_succeeds()
+    public async Task Only_one_of_many_concurrent_sets_on_the_same_version_succeeds()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -111,7 +112,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Changes_that_arrive_together_have_versions_of_their_own()
+    public async Task Concurrent_sets_receive_distinct_versions()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         List<Task<CounterState?>> sets = [];
@@ -129,7 +130,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_list_has_the_counters_among_the_nodes_page_by_page()
+    public async Task List_pages_through_counters_and_omits_removed_ones()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         foreach (string name in new[] { "b:2", "a", "b:10", "b", "removed", "c" })
@@ -138,7 +139,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         }
 
         await instance.Counters.RemoveAsync("removed", StateCondition.None, s_never);
-        await instance.Direct.CreateAsync("/lockservice/counters/b:no number", "1"u8.ToArray());
+        await instance.Direct.CreateAsync("/lockservice/counters/b:invalid*name", "1"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:word", "one"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:parent", "1"u8.ToArray());
         await instance.Direct.CreateAsync("/lockservice/counters/b:parent/child");
@@ -157,7 +158,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Without_any_counter_the_list_is_empty()
+    public async Task List_is_empty_without_counters()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -165,7 +166,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_node_with_children_belongs_to_another_program_and_is_left_alone()
+    public async Task Znode_with_children_is_rejected_as_foreign_and_left_unchanged()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("other", new IncrementOptions(), s_never);
@@ -180,7 +181,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_tombstone_is_swept_once_it_was_seen_unchanged_for_long_enough()
+    public async Task Tombstone_is_deleted_after_it_was_seen_unchanged_for_its_retention()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new MovableClock();
@@ -201,7 +202,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task A_sweeper_that_paused_begins_to_count_again()
+    public async Task Sweeper_restarts_the_tombstone_retention_after_a_long_pause()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new MovableClock();
@@ -217,7 +218,7 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Counters_and_what_kazoo_made_but_never_counted_are_not_swept()
+    public async Task Sweep_keeps_live_counters_and_empty_znodes_created_by_kazoo()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var clock = new MovableClock();
@@ -237,9 +238,9 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         instance.Counters.RemoveAsync("c", condition ?? StateCondition.None, s_never);
 
     private static Tombstones Sweeper(TestInstance instance, TimeProvider clock) =>
-        new("/lockservice/counters", instance.Services with { Clock = clock });
+        new("/lockservice/counters", instance.Store, instance.Options, clock);
 
-    /// <summary>Sweeps every minute, the first and the last one included.</summary>
+    /// <summary>Sweeps once a minute for the given time, including at its start and its end.</summary>
     private static async Task SweepForAsync(Tombstones sweeper, MovableClock clock, TimeSpan time)
     {
         await sweeper.SweepAsync(s_never);

@@ -1,30 +1,25 @@
-using System.Text;
-using LockService.Recipes.Engine;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>Counters whose nodes were changed about as often as ZooKeeper can count, on a server of their own.</summary>
-public sealed class CounterVersionTests : IAsyncLifetime
+/// <summary>Counters whose znode versions are about to wrap around. The tests use a dedicated server.</summary>
+[Trait("Category", "Integration")]
+public sealed class CounterVersionTests(CounterVersionTests.AgedCounters counters) : IClassFixture<CounterVersionTests.AgedCounters>
 {
     private const string Path = "/lockservice/counters/c";
 
     private static readonly CancellationToken s_never = CancellationToken.None;
 
-    private ZooKeeperServer _server = null!;
-
-    public async Task InitializeAsync() => _server = await ZooKeeperServer.StartNewAsync();
-
-    public async Task DisposeAsync() => await _server.DisposeAsync();
-
     [Theory]
     [InlineData(int.MaxValue - 1, new[] { int.MaxValue, int.MinValue, int.MinValue + 1 })]
     [InlineData(-3, new[] { -2, 0, 1 })]
     [InlineData(-1, new[] { 0, 1, 2 })]
-    public async Task Increments_go_on_over_every_version_but_the_one_that_means_any(int start, int[] versions)
+    public async Task Increments_continue_across_the_version_wraparound_and_skip_minus_one(int start, int[] versions)
     {
         await using TestInstance instance = await StartAtAsync(start);
 
@@ -42,10 +37,10 @@ public sealed class CounterVersionTests : IAsyncLifetime
     [InlineData(-4)]
     [InlineData(-2)]
     [InlineData(-1)]
-    public async Task No_increment_of_two_instances_is_lost_on_the_way(int start)
+    public async Task No_increment_of_two_instances_is_lost_across_the_version_wraparound(int start)
     {
         await using TestInstance one = await StartAtAsync(start);
-        await using TestInstance two = await TestInstance.StartAsync(_server, "");
+        await using TestInstance two = await TestInstance.StartAsync(counters.Server, one.Chroot);
 
         List<IncrementResult>[] results = await Task.WhenAll(
             Enumerable.Range(0, 16).Select(i => IncrementManyAsync(i % 2 == 0 ? one : two))
@@ -59,7 +54,7 @@ public sealed class CounterVersionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task At_version_minus_one_a_change_in_between_is_not_overwritten()
+    public async Task Write_at_version_minus_one_does_not_overwrite_a_concurrent_change()
     {
         await using TestInstance instance = await StartAtAsync(-1);
         var present = new DocumentNode<long?>(100, -1, 0, 0);
@@ -74,7 +69,7 @@ public sealed class CounterVersionTests : IAsyncLifetime
     [Theory]
     [InlineData(-2)]
     [InlineData(-1)]
-    public async Task A_counter_can_be_refused_set_and_removed_there(int version)
+    public async Task Rejection_set_and_removal_work_at_versions_minus_two_and_minus_one(int version)
     {
         await using TestInstance instance = await StartAtAsync(version);
 
@@ -86,16 +81,10 @@ public sealed class CounterVersionTests : IAsyncLifetime
         Assert.Equal(5, (await instance.Counters.SetAsync("c", 5, StateCondition.None, s_never))?.Value);
     }
 
-    /// <summary>An instance on a counter of 100 whose node has the version.</summary>
+    /// <summary>Starts an instance whose counter has the value 100 and the given znode version.</summary>
     private async Task<TestInstance> StartAtAsync(int version)
     {
-        await using (TestInstance maker = await TestInstance.StartAsync(_server, ""))
-        {
-            await maker.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
-        }
-
-        await _server.RestartWithVersionAsync(Path, Encoding.ASCII.GetBytes("100"), version);
-        TestInstance instance = await TestInstance.StartAsync(_server, "");
+        TestInstance instance = await TestInstance.StartAsync(counters.Server, counters.Take(version));
         Assert.Equal(version, (await instance.Direct.ExistsAsync(Path))?.Version);
         return instance;
     }
@@ -109,5 +98,47 @@ public sealed class CounterVersionTests : IAsyncLifetime
         }
 
         return results;
+    }
+
+    /// <summary>
+    /// Setting a znode's version takes a restart of the server. So the counters of all tests are prepared at once, each under its own
+    /// chroot.
+    /// </summary>
+    public sealed class AgedCounters : IAsyncLifetime
+    {
+        /// <summary>One entry for each test case.</summary>
+        private static readonly int[] s_versions = [int.MaxValue - 1, int.MaxValue, -4, -3, -2, -2, -1, -1, -1, -1];
+
+        private readonly List<(string Chroot, int Version)> _unused = [.. s_versions.Select((version, i) => ($"/test-{i}", version))];
+
+        internal ZooKeeperServer Server { get; private set; } = null!;
+
+        public async Task InitializeAsync()
+        {
+            Server = await ZooKeeperServer.StartNewAsync();
+            await using (var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(Server.ConnectString) }))
+            {
+                foreach ((string chroot, _) in _unused)
+                {
+                    await client.CreateAsync(chroot);
+                    await using TestInstance maker = await TestInstance.StartAsync(Server, chroot);
+                    await maker.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
+                }
+            }
+
+            await Server.RestartWithVersionsAsync(_unused.Select(one => (one.Chroot + Path, "100"u8.ToArray(), one.Version)));
+        }
+
+        public async Task DisposeAsync() => await Server.DisposeAsync();
+
+        /// <summary>Returns the chroot of an unused counter whose znode has the version.</summary>
+        internal string Take(int version)
+        {
+            int index = _unused.FindIndex(one => one.Version == version);
+            Assert.True(index >= 0, $"No counter with version {version} is left. Add one to {nameof(s_versions)}.");
+            string chroot = _unused[index].Chroot;
+            _unused.RemoveAt(index);
+            return chroot;
+        }
     }
 }

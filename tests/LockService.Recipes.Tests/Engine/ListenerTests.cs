@@ -1,13 +1,14 @@
+using LockService.Recipes.Groups;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests.Feeds;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>How many callers may wait for a state to change: in virtual time.</summary>
+/// <summary>The limit on long polls, in virtual time.</summary>
 public sealed class ListenerTests
 {
     [Fact]
-    public Task As_many_may_wait_for_a_counter_an_election_or_a_group_as_for_locks() =>
+    public Task Long_polls_on_counters_elections_and_groups_are_limited_by_MaxWaiters() =>
         Scenario.PlayAsync(async site =>
         {
             const int allowed = 1_100;

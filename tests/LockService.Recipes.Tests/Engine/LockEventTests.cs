@@ -1,10 +1,14 @@
+using LockService.Recipes.Elections;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Elections;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Engine;
 
-/// <summary>Streams of events where something is lost, and their limits.</summary>
+/// <summary>Event streams: resynchronization after gaps, and limits.</summary>
 public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -17,7 +21,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task L8_what_happened_while_the_connection_was_away_is_told_as_a_state()
+    public async Task Events_missed_during_a_disconnection_are_replaced_by_a_snapshot()
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
@@ -37,7 +41,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_holder_that_was_gone_before_it_was_looked_at_is_told_as_a_state_and_never_in_part() =>
+    public Task Holder_that_ended_before_the_feed_read_it_produces_a_snapshot_instead_of_a_partial_event() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork slow = site.NewNetwork();
@@ -70,7 +74,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Who_follows_his_lease_hears_how_it_ended_although_something_else_was_missed() =>
+    public Task Lease_stream_reports_the_release_despite_a_gap_that_concerns_another_lease() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork slow = site.NewNetwork();
@@ -95,7 +99,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public async Task A_stream_outlives_the_session_that_followed_the_lock()
+    public async Task Stream_continues_after_a_session_expiry()
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
@@ -111,9 +115,9 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Who_reads_too_slowly_is_told_the_state_instead_of_what_he_missed()
+    public async Task Slow_reader_receives_a_snapshot_instead_of_the_missed_events()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         using Subscription<LockEvent> slow = await locks.ListenAsync("report", null, default);
         using Subscription<LockEvent> quick = await locks.ListenAsync("report", null, default);
         await NextAsync(slow);
@@ -130,7 +134,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_lease_that_ended_unseen_is_told_as_expired()
+    public async Task Lease_that_ended_during_a_disconnection_is_reported_as_expired()
     {
         await using TestInstance listening = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, listening.Chroot);
@@ -147,9 +151,9 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_feed_is_given_up_and_its_watch_with_it_only_after_its_last_listener_and_not_at_once()
+    public async Task Stream_can_resume_shortly_after_the_last_listener_has_left()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         string last;
         using (Subscription<LockEvent> events = await locks.ListenAsync("report", null, default))
         {
@@ -163,10 +167,10 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task More_streams_than_allowed_are_refused()
+    public async Task Streams_beyond_the_limit_are_rejected()
     {
         const int allowed = 20;
-        Locks locks = _instances.Start(change: options => options with { MaxWaiters = allowed }).Locks;
+        LockRecipe locks = _instances.Start(change: options => options with { MaxWaiters = allowed }).Locks;
         var open = new List<Subscription<LockEvent>>();
         for (int i = 0; i < allowed; i++)
         {

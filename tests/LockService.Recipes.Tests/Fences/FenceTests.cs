@@ -1,12 +1,13 @@
+using LockService.Recipes.Fences;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Fences;
 
 public sealed class FenceTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task No_token_passes_that_is_lower_than_one_that_has_passed_anywhere()
+    public async Task Fence_rejects_a_token_lower_than_one_passed_through_any_instance()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);

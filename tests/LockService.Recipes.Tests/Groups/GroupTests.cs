@@ -1,11 +1,14 @@
 using System.Text;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Groups;
 
-/// <summary>Who is in a group. What they work on is tested with <see cref="GroupWorkTests"/>.</summary>
+/// <summary>Group membership. Partition assignment is tested in <see cref="GroupWorkTests"/>.</summary>
 public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
@@ -16,10 +19,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Members_are_seen_by_name_with_what_they_say_until_they_leave()
+    public async Task Members_are_listed_by_name_with_their_data_until_they_leave()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         MemberLease b = await JoinedAsync(one, "b", "{\"at\":1}", weight: 3);
         MemberLease a = await JoinedAsync(two, "a");
 
@@ -45,10 +48,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task A_member_that_joins_again_replaces_its_former_self_and_nobody_sees_it_leave()
+    public async Task Rejoin_replaces_the_old_lease_without_a_leave_event()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         MemberLease before = await JoinedAsync(one, "a", "1");
         using Subscription<GroupEvent> events = await two.ListenAsync("g", null, default);
         await events.ReadAsync(s_long, default);
@@ -62,17 +65,17 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
         Assert.True(after.FencingToken > before.FencingToken && after.Generation > before.Generation, "numbers rise");
         Assert.Equal(
-            LockEventType.Broken,
-            Assert.Single(await Eventually.CompletesAsync("the former self is told", ofLease.ReadAsync(s_long, default))).Type
+            LockEventType.Revoked,
+            Assert.Single(await Eventually.CompletesAsync("the old lease reports its end", ofLease.ReadAsync(s_long, default))).Type
         );
         await two.LeaveAsync("g", after.LeaseId, null);
         Assert.Equal([(GroupEventType.Updated, "a", "2"), (GroupEventType.Left, "a", "2")], await ReadAsync(events, 2));
     }
 
     [Fact]
-    public async Task Many_who_join_under_one_name_at_once_are_one_member_in_the_end()
+    public async Task Concurrent_joins_with_one_name_leave_a_single_member()
     {
-        Groups[] all = [.. Enumerable.Range(0, 3).Select(_ => _instances.Start().Groups)];
+        GroupRecipe[] all = [.. Enumerable.Range(0, 3).Select(_ => _instances.Start().Groups)];
 
         MemberLease[] leases = await Task.WhenAll(Enumerable.Range(0, 30).Select(i => JoinedAsync(all[i % 3], "a", $"{i}")));
 
@@ -88,33 +91,33 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task A_member_that_does_not_renew_expires_and_leaves_nothing_behind() =>
+    public Task Member_that_does_not_renew_expires_and_leaves_no_znodes() =>
         Scenario.PlayAsync(async site =>
         {
-            Groups groups = site.Start().Groups;
+            GroupRecipe groups = site.Start().Groups;
             using Subscription<GroupEvent> events = await groups.ListenAsync("g", null, default);
             Assert.Empty(Assert.Single(await events.ReadAsync(s_long, default)).State!.Members);
 
             await JoinedAsync(groups, "a", ttl: TimeSpan.FromSeconds(5));
 
             Assert.Equal([(GroupEventType.Joined, "a", "null"), (GroupEventType.Expired, "a", "null")], await ReadAsync(events, 2));
-            await Eventually.TrueAsync("the group is forgotten", async () =>
+            await Eventually.TrueAsync("the group is deleted", async () =>
                 await site.Observer.ExistsAsync("/lockservice/groups/g") is null
             );
         });
 
     [Fact]
-    public Task Generations_never_fall_and_who_saw_nobody_is_told_of_the_next_member_although_the_group_was_forgotten() =>
+    public Task Generation_keeps_increasing_and_long_polls_work_after_the_empty_group_was_deleted() =>
         Scenario.PlayAsync(async site =>
         {
-            Groups groups = site.Start().Groups;
+            GroupRecipe groups = site.Start().Groups;
             Task<GroupState> first = groups.GetAsync("g", new GroupCondition(After: 0, Wait: s_long), default);
             MemberLease a = await JoinedAsync(groups, "a");
-            Assert.Single((await Eventually.CompletesAsync("the first member is told", first)).Members);
+            Assert.Single((await Eventually.CompletesAsync("the first member is reported", first)).Members);
             Task<GroupState> leaving = groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
             await groups.LeaveAsync("g", a.LeaseId, null);
-            GroupState empty = await Eventually.CompletesAsync("the end is told", leaving);
-            await Eventually.TrueAsync("the group is forgotten", async () =>
+            GroupState empty = await Eventually.CompletesAsync("the end is reported", leaving);
+            await Eventually.TrueAsync("the group is deleted", async () =>
                 await site.Observer.ExistsAsync("/lockservice/groups/g") is null
             );
             await groups.JoinAsync("other", new JoinOptions { Member = "x" }, default);
@@ -138,14 +141,14 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             );
             Assert.Equal(forgotten.Generation, unchanged.Generation);
             Assert.Empty(late.Members);
-            Assert.Equal(b.Generation, (await Eventually.CompletesAsync("the next member is told", next)).Generation);
+            Assert.Equal(b.Generation, (await Eventually.CompletesAsync("the next member is reported", next)).Generation);
         });
 
     [Fact]
-    public async Task So_many_members_are_waited_for()
+    public async Task Long_poll_waits_for_a_minimum_number_of_members()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         await JoinedAsync(one, "a");
         Task<GroupState> three = two.GetAsync("g", new GroupCondition(Members: 3, Wait: s_long), default);
         await JoinedAsync(one, "b");
@@ -161,33 +164,39 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task Five_hundred_who_join_at_once_and_wait_for_each_other_are_all_told_of_all()
+    public Task Fifty_members_that_join_at_once_all_see_the_full_group() => JoinAtOnceAsync(members: 50);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Five_hundred_members_that_join_at_once_all_see_the_full_group() => JoinAtOnceAsync(members: 500);
+
+    private async Task JoinAtOnceAsync(int members)
     {
-        Groups[] all = [_instances.Start().Groups, _instances.Start().Groups];
+        GroupRecipe[] all = [_instances.Start().Groups, _instances.Start().Groups];
 
         GroupState[] seen = await Eventually.CompletesAsync(
             "all are there",
             Task.WhenAll(
                 Enumerable
-                    .Range(0, 500)
+                    .Range(0, members)
                     .Select(async i =>
                     {
                         await JoinedAsync(all[i % 2], $"member-{i:d3}", $"{i}", ttl: TimeSpan.FromMinutes(10));
-                        return await all[i % 2].GetAsync("g", new GroupCondition(Members: 500, Wait: TimeSpan.FromMinutes(5)), default);
+                        return await all[i % 2].GetAsync("g", new GroupCondition(Members: members, Wait: TimeSpan.FromMinutes(5)), default);
                     })
             ),
             TimeSpan.FromMinutes(3)
         );
 
-        Assert.All(seen, state => Assert.Equal(500, state.Members.Count));
-        Assert.Equal(Enumerable.Range(0, 500).Select(i => $"{i}"), seen[0].Members.Select(Text));
+        Assert.All(seen, state => Assert.Equal(members, state.Members.Count));
+        Assert.Equal(Enumerable.Range(0, members).Select(i => $"{i}"), seen[0].Members.Select(Text));
     }
 
     [Fact]
-    public async Task A_repeated_request_is_answered_alike_and_done_once()
+    public async Task Retries_with_the_same_key_are_applied_once_and_return_the_same_result()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         var asked = new JoinOptions { Member = "a", Key = IdempotentRequestsTests.Request("j") };
         MemberLease joined = (await one.JoinAsync("g", asked, default))!;
         await one.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), IdempotentRequestsTests.Request("r"), default);
@@ -205,7 +214,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task A_members_lease_is_one_like_all_others_and_groups_are_listed()
+    public async Task Member_lease_works_with_the_generic_lease_calls_and_groups_are_listed()
     {
         Coordination instance = _instances.Start();
         MemberLease a = await JoinedAsync(instance.Groups, "a");
@@ -222,7 +231,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     internal static async Task<MemberLease> JoinedAsync(
-        Groups groups,
+        GroupRecipe groups,
         string member,
         string data = "null",
         int weight = 1,
@@ -246,7 +255,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             )
         )!;
 
-    private static Task<GroupState> StateAsync(Groups groups) => groups.GetAsync("g", new GroupCondition(), default);
+    private static Task<GroupState> StateAsync(GroupRecipe groups) => groups.GetAsync("g", new GroupCondition(), default);
 
     private static async Task<IReadOnlyList<(GroupEventType, string?, string)>> ReadAsync(Subscription<GroupEvent> events, int count)
     {

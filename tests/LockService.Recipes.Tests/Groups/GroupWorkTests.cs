@@ -1,10 +1,11 @@
+using LockService.Recipes.Groups;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Groups;
 
-/// <summary>How the members of a group share its work.</summary>
+/// <summary>The assignment of partitions to the members of a group.</summary>
 public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
@@ -15,10 +16,10 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task G1_a_partition_goes_to_another_member_only_after_its_owner_gave_it_back()
+    public async Task Partition_is_reassigned_only_after_its_owner_has_returned_it()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(one, "a");
         MemberLease b = await GroupTests.JoinedAsync(two, "b");
         AssignmentResult.Assigned all = await AssignedAsync(one, a, 4);
@@ -41,14 +42,14 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Empty(half.Revoked);
         Assert.Equal(Partitions(told.Revoked), Partitions(other.Held));
         Assert.All(other.Held, hold => Assert.True(hold.FencingToken > all.Held[0].FencingToken, "tokens rise"));
-        Assert.True(nothingYet.AskAgain < half.AskAgain, "who waits for work asks sooner");
+        Assert.True(nothingYet.AskAgain < half.AskAgain, "a member without work polls sooner");
     }
 
     [Fact]
-    public async Task G2_a_member_that_joins_again_keeps_its_partitions_under_higher_tokens()
+    public async Task Rejoining_member_keeps_its_partitions_with_higher_tokens()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(one, "a");
         MemberLease b = await GroupTests.JoinedAsync(two, "b");
         await AssignedAsync(one, a, 4);
@@ -68,9 +69,9 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task G3_what_need_not_be_given_up_after_all_comes_back_under_a_token_that_a_late_word_does_not_have()
+    public async Task Cancelled_revocation_restores_the_partitions_with_new_tokens_that_a_late_return_cannot_match()
     {
-        Groups groups = _instances.Start().Groups;
+        GroupRecipe groups = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(groups, "a");
         MemberLease b = await GroupTests.JoinedAsync(groups, "b");
         await AssignedAsync(groups, a, 4);
@@ -91,11 +92,11 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_member_whose_lease_has_ended_makes_room_and_who_waits_is_told() =>
+    public Task Partitions_of_an_expired_member_are_assigned_to_a_waiting_member() =>
         Scenario.PlayAsync(async site =>
         {
-            Groups one = site.Start().Groups;
-            Groups two = site.Start().Groups;
+            GroupRecipe one = site.Start().Groups;
+            GroupRecipe two = site.Start().Groups;
             MemberLease a = await GroupTests.JoinedAsync(one, "a", ttl: TimeSpan.FromSeconds(10));
             MemberLease b = await GroupTests.JoinedAsync(two, "b");
             await AssignedAsync(one, a, 4);
@@ -122,10 +123,10 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public async Task A_member_that_waits_is_told_at_once_what_to_give_up_and_the_other_one_when_it_has_it()
+    public async Task Long_polls_return_on_revocation_and_on_the_following_assignment()
     {
-        Groups one = _instances.Start().Groups;
-        Groups two = _instances.Start().Groups;
+        GroupRecipe one = _instances.Start().Groups;
+        GroupRecipe two = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(one, "a");
         MemberLease b = await GroupTests.JoinedAsync(two, "b");
         AssignmentResult.Assigned all = await AssignedAsync(one, a, 2);
@@ -142,7 +143,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         );
 
         AssignmentResult.Assigned nothing = await AssignedAsync(two, b, 2);
-        var told = Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("a is told", waiting));
+        var told = Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("a is notified", waiting));
         long generation = told.Revoked.Count > 0 ? told.Generation : nothing.Generation;
         told = told.Revoked.Count > 0 ? told : await AssignedAsync(one, a, 2);
         Task<AssignmentResult> next = two.AssignAsync(
@@ -159,13 +160,16 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await AssignedAsync(one, a, 2, [.. told.Revoked]);
 
         Assert.Equal([1], Partitions(told.Revoked));
-        Assert.Equal([1], Partitions(Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("b is told", next)).Held));
+        Assert.Equal(
+            [1],
+            Partitions(Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("b is notified", next)).Held)
+        );
     }
 
     [Fact]
-    public async Task Another_number_of_partitions_is_refused_as_long_as_anybody_knows_the_first_one()
+    public async Task Different_partition_count_is_rejected_while_a_member_uses_the_old_one()
     {
-        Groups groups = _instances.Start().Groups;
+        GroupRecipe groups = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(groups, "a");
         MemberLease b = await GroupTests.JoinedAsync(groups, "b");
         AssignmentResult.Assigned four = await AssignedAsync(groups, a, 4);
@@ -182,11 +186,11 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task Tokens_rise_also_after_the_group_was_forgotten() =>
+    public Task Tokens_keep_increasing_after_the_empty_group_was_deleted() =>
         Scenario.PlayAsync(async site =>
         {
-            Groups one = site.Start().Groups;
-            Groups two = site.Start().Groups;
+            GroupRecipe one = site.Start().Groups;
+            GroupRecipe two = site.Start().Groups;
             long highest = 0;
             long generation = 0;
             for (int i = 0; i < 2; i++)
@@ -197,7 +201,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                 Assert.True(all.Generation > generation, "generations rise");
                 (highest, generation) = (all.Held.Max(hold => hold.FencingToken), all.Generation);
                 await two.LeaveAsync("g", lease.LeaseId, null);
-                await Eventually.TrueAsync("the group is forgotten", async () =>
+                await Eventually.TrueAsync("the group is deleted", async () =>
                     await site.Observer.ExistsAsync("/lockservice/groups/g") is null
                 );
             }
@@ -206,10 +210,10 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Theory]
     [InlineData(0.2)]
     [InlineData(20)]
-    public Task A_thousand_partitions_are_shared_by_five_hundred_members_however_far_ZooKeeper_is(double latencyMs) =>
+    public Task Five_hundred_members_share_1024_partitions_within_30s_at_any_latency(double latencyMs) =>
         Scenario.PlayAsync(async site =>
         {
-            Groups[] all = [.. site.StartDistant(3, latencyMs).Select(instance => instance.Groups)];
+            GroupRecipe[] all = [.. site.StartDistant(3, latencyMs).Select(instance => instance.Groups)];
             MemberLease[] leases = await Task.WhenAll(
                 Enumerable.Range(0, 500).Select(i => GroupTests.JoinedAsync(all[i % 3], $"member-{i}", ttl: TimeSpan.FromMinutes(10)))
             );
@@ -224,7 +228,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             {
                 AssignmentResult.Assigned now = await AssignedAsync(all[i % 3], lease, 1_024);
 
-                // One that had its part and stopped to ask would not be told if it is to give something up.
+                // Keep polling until all are balanced, because a member that stops would miss a later revocation.
                 while (!Array.TrueForAll(held, share => share?.Count is 2 or 3))
                 {
                     held[i] = now.Held;
@@ -241,11 +245,11 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task A_member_that_joins_again_while_it_is_removed_is_not_said_to_be_missing() =>
+    public Task Removing_a_member_that_rejoins_concurrently_does_not_report_it_as_missing() =>
         Scenario.PlayAsync(async site =>
         {
-            Groups far = site.StartDistant(1, latencyMs: 20)[0].Groups;
-            Groups near = site.Start().Groups;
+            GroupRecipe far = site.StartDistant(1, latencyMs: 20)[0].Groups;
+            GroupRecipe near = site.Start().Groups;
             await site.PassAsync(TimeSpan.FromSeconds(2));
             await near.JoinAsync("g", new JoinOptions { Member = "a" }, default);
 
@@ -258,7 +262,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     private static async Task<AssignmentResult.Assigned> AssignedAsync(
-        Groups groups,
+        GroupRecipe groups,
         MemberLease lease,
         int partitions,
         PartitionHold[]? released = null,

@@ -1,14 +1,15 @@
+using LockService.Recipes.Groups;
 using Xunit;
 
-namespace LockService.Recipes.Tests.Sharing;
+namespace LockService.Recipes.Tests.Groups;
 
-/// <summary>The arithmetic of shared work, without any service around it: random members come, go, restart and ask in any order.</summary>
+/// <summary>The partition assignment as a pure function, with members that join, leave, restart and poll in random order.</summary>
 public sealed class PartitionAssignmentTests
 {
     private static readonly IReadOnlyList<PartitionHold> s_nothing = [];
 
     [Fact]
-    public void Whatever_members_do_each_partition_has_one_owner_and_tokens_rise()
+    public void Each_partition_has_at_most_one_owner_and_tokens_increase_under_random_changes()
     {
         for (int seed = 0; seed < 300; seed++)
         {
@@ -23,7 +24,7 @@ public sealed class PartitionAssignmentTests
     }
 
     [Fact]
-    public void When_nothing_changes_any_more_all_is_shared_by_weight_after_two_rounds_and_then_stays()
+    public void Assignment_converges_to_the_weights_and_then_stays_stable()
     {
         for (int seed = 0; seed < 300; seed++)
         {
@@ -37,7 +38,7 @@ public sealed class PartitionAssignmentTests
 
             work.Members = [.. work.Members, "last"];
 
-            // Who has too much hears of it, gives it up, and then it is taken.
+            // Three rounds: the revocation is announced, the partitions are returned, and they are reassigned.
             for (int round = 0; round < 3; round++)
             {
                 work.Ask([.. work.Members], sendsBack: true);
@@ -65,7 +66,7 @@ public sealed class PartitionAssignmentTests
     [InlineData(10, 3)]
     [InlineData(1_024, 500)]
     [InlineData(3, 5)]
-    public void A_member_that_comes_or_goes_moves_no_more_than_its_own_part(int partitions, int members)
+    public void Join_or_leave_moves_only_the_share_of_that_member(int partitions, int members)
     {
         var work = new Work(partitions);
         Settle(Enumerable.Range(0, members).Select(i => $"m{i}"));
@@ -95,7 +96,7 @@ public sealed class PartitionAssignmentTests
     }
 
     [Fact]
-    public void G3_members_that_come_and_go_while_others_hand_over_leave_most_of_the_work_alone()
+    public void Membership_churn_during_a_handover_leaves_most_partitions_assigned()
     {
         var work = new Work(100) { Members = ["a", "b", "c", "d"] };
         for (int round = 0; round < 3; round++)
@@ -117,7 +118,7 @@ public sealed class PartitionAssignmentTests
     }
 
     [Fact]
-    public void It_is_read_as_it_was_written()
+    public void Assignment_survives_serialization()
     {
         var work = new Work(5) { Members = ["a", "b"] };
         work.Ask(["a"], sendsBack: false);
@@ -128,11 +129,11 @@ public sealed class PartitionAssignmentTests
         Assert.Equal(5, read.Partitions);
         Assert.Equal(work.PartitionAssignment.Shares.Select(Describe), read.Shares.Select(Describe));
 
-        static string Describe(Share share) =>
+        static string Describe(MemberAssignment share) =>
             $"{share.Member} {share.Lease} {share.Weight}: {string.Join(' ', share.Held)} | {string.Join(' ', share.Revoked)}";
     }
 
-    /// <summary>A group whose members ask, and what must hold after every step.</summary>
+    /// <summary>A simulated group that checks the invariants after every step.</summary>
     private sealed class Work(int partitions)
     {
         private readonly Dictionary<string, int> _lives = [];
@@ -174,7 +175,7 @@ public sealed class PartitionAssignmentTests
             PartitionAssignment = before.Serve(
                 [
                     .. callers.Select(caller =>
-                        (NewShare(caller), sendsBack ? before.Find(Lease(caller))?.Share.Revoked ?? s_nothing : s_nothing)
+                        (NewShare(caller), sendsBack ? before.Find(Lease(caller))?.MemberAssignment.Revoked ?? s_nothing : s_nothing)
                     ),
                 ],
                 member => Members.Contains(member),
@@ -203,13 +204,13 @@ public sealed class PartitionAssignmentTests
                 _last[partition] = (lease, token);
             }
 
-            // Nobody is given what it has not asked for, and nothing is taken from a member that is there.
+            // The shares of live members that did not poll must be unchanged.
             Assert.All(before.Shares.Where(share => Members.Contains(share.Member) && !callers.Contains(share.Member)), share =>
                 Assert.Contains(share, PartitionAssignment.Shares)
             );
         }
 
-        private Share NewShare(string member) =>
+        private MemberAssignment NewShare(string member) =>
             new()
             {
                 Member = member,

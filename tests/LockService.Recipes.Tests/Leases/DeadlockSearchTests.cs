@@ -1,9 +1,10 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>The search for deadlocks, compared with one that simply tries everything.</summary>
+/// <summary>Compares the deadlock search with a brute-force implementation.</summary>
 public sealed class DeadlockSearchTests
 {
     [Fact]
@@ -36,7 +37,7 @@ public sealed class DeadlockSearchTests
             for (int owner = 0; owner < owners; owner++)
             {
                 IEnumerable<string> blockers = waits.Where(wait => wait.From == owner).Select(wait => $"{wait.To}");
-                Assert.True(caught[owner] == deadlocks.FindWay(blockers, $"{owner}") is not null, $"seed {seed}, owner {owner}");
+                Assert.True(caught[owner] == deadlocks.FindPath(blockers, $"{owner}") is not null, $"seed {seed}, owner {owner}");
             }
         }
 
@@ -44,7 +45,7 @@ public sealed class DeadlockSearchTests
     }
 
     [Fact]
-    public void A_long_queue_is_searched_without_going_deep()
+    public void Queue_of_100000_waiters_is_searched_without_overflowing_the_stack()
     {
         const int length = 100_000;
         IEnumerable<WaitEdge> queue = Enumerable.Range(1, length).Select(i => Edge(i, i - 1));
@@ -53,7 +54,7 @@ public sealed class DeadlockSearchTests
         Assert.Equal(length + 1, Assert.Single(new DeadlockSearch(queue.Append(Edge(0, length))).FindAll()).Count);
     }
 
-    /// <summary>Whether an owner waits for himself by way of others, one at least.</summary>
+    /// <summary>Whether an owner is on a wait cycle that includes at least one other owner.</summary>
     private static bool IsCaught(int owner, (int From, int To)[] waits)
     {
         HashSet<int> reached = [.. waits.Where(wait => wait.From == owner && wait.To != owner).Select(wait => wait.To)];

@@ -1,18 +1,26 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Each request to ZooKeeper takes 20 ms, as it does if its servers are in several regions.</summary>
+/// <summary>A round trip to ZooKeeper takes 20 ms, as in an ensemble that spans several regions.</summary>
 public sealed class DistantEnsembleTests
 {
     [Fact]
-    public Task Locks_that_instances_pass_to_one_another_do_not_all_wait_for_one_another() =>
+    public Task Handovers_of_different_locks_between_instances_run_in_parallel() => PassLocksAsync(seconds: 3);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Locks_are_passed_between_instances_in_parallel_for_30_seconds() => PassLocksAsync(seconds: 30);
+
+    private static Task PassLocksAsync(int seconds) =>
         Scenario.PlayAsync(async site =>
         {
             const int locks = 64;
-            TimeSpan end = TimeSpan.FromSeconds(30);
-            Locks[] instances = [.. site.StartDistant(2, latencyMs: 10).Select(instance => instance.Locks)];
+            TimeSpan end = TimeSpan.FromSeconds(seconds);
+            LockRecipe[] instances = [.. site.StartDistant(2, latencyMs: 10).Select(instance => instance.Locks)];
             int passed = 0;
 
             await Task.WhenAll(
@@ -20,7 +28,7 @@ public sealed class DistantEnsembleTests
                     .Range(0, 2 * locks)
                     .Select(async caller =>
                     {
-                        (Locks instance, string name) = (instances[caller % 2], $"lock-{caller / 2}");
+                        (LockRecipe instance, string name) = (instances[caller % 2], $"lock-{caller / 2}");
                         while (site.Now < end)
                         {
                             LockGrant grant = await Instances.GrantedAsync(
@@ -36,19 +44,25 @@ public sealed class DistantEnsembleTests
                     })
             );
 
-            Assert.InRange(passed, 20_000, int.MaxValue);
+            Assert.InRange(passed, seconds * 20_000 / 30, int.MaxValue);
         });
 
     [Fact]
-    public Task Nobody_is_refused_who_changes_one_of_many_hot_counters() =>
+    public Task No_increment_of_many_hot_counters_is_rejected() => IncrementHotCountersAsync(seconds: 3);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task No_increment_of_many_hot_counters_is_rejected_in_20_seconds() => IncrementHotCountersAsync(seconds: 20);
+
+    private static Task IncrementHotCountersAsync(int seconds) =>
         Scenario.PlayAsync(async site =>
         {
             const int counters = 64;
-            TimeSpan end = TimeSpan.FromSeconds(20);
+            TimeSpan end = TimeSpan.FromSeconds(seconds);
             Coordination[] instances = site.StartDistant(2, latencyMs: 10);
             int changes = 0;
 
-            // A change that others prevent for too long throws.
+            // A starved increment would throw at its deadline.
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 4 * counters)
@@ -62,16 +76,22 @@ public sealed class DistantEnsembleTests
                     })
             );
 
-            Assert.InRange(changes, 35_000, int.MaxValue);
+            Assert.InRange(changes, seconds * 1_750, int.MaxValue);
         });
 
     [Fact]
-    public Task A_lease_ends_in_time_while_instances_collide_at_its_lock_and_at_many_counters() =>
+    public Task Leases_expire_in_time_despite_write_conflicts_on_the_lock_and_on_counters() => ExpireLeasesAsync(seconds: 8);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Leases_expire_in_time_during_40_seconds_of_write_conflicts() => ExpireLeasesAsync(seconds: 40);
+
+    private static Task ExpireLeasesAsync(int seconds) =>
         Scenario.PlayAsync(async site =>
         {
             const int counters = 8;
             var ttl = TimeSpan.FromSeconds(1);
-            TimeSpan end = TimeSpan.FromSeconds(40);
+            TimeSpan end = TimeSpan.FromSeconds(seconds);
             Coordination[] instances = site.StartDistant(3, latencyMs: 10);
             var granted = new List<TimeSpan>();
 
@@ -83,7 +103,7 @@ public sealed class DistantEnsembleTests
                 }
             }
 
-            // Nobody releases the lock. Who waits for a moment only keeps its queue changing.
+            // The lock is never released, so every lease expires. The clients with short waits keep changing its queue.
             async Task AcquireAsync(int caller, TimeSpan wait)
             {
                 while (site.Now < end)
@@ -115,7 +135,7 @@ public sealed class DistantEnsembleTests
             ]);
 
             double[] lateMs = [.. granted.Zip(granted.Skip(1), (one, next) => (next - one - ttl).TotalMilliseconds)];
-            Assert.InRange(lateMs.Length, 20, int.MaxValue);
+            Assert.InRange(lateMs.Length, seconds / 2, int.MaxValue);
             Assert.All(lateMs, late => Assert.InRange(late, 0, 250));
         });
 }

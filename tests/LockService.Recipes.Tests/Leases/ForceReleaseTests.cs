@@ -1,10 +1,13 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Store;
 using LockService.Testing;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Somebody who may ends the holds on a lock, whoever has them.</summary>
+/// <summary>Force-releasing a lock, which revokes the leases of its holders.</summary>
 public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -17,32 +20,32 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_holder_that_came_while_the_lock_was_being_broken_keeps_it()
+    public async Task Holder_granted_during_a_force_release_is_not_revoked()
     {
         await using TestInstance breaking = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> next = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
         Task struck = breaking.Proxy.CutBeforeForwarding(RequestKind.Multi);
         breaking.Proxy.Refuse();
-        Task broken = breaking.Locks.ForceReleaseAsync("report", s_break);
+        Task revoked = breaking.Locks.ForceReleaseAsync("report", s_break);
         await Eventually.CompletesAsync("the holder was found", struck);
 
         await locks.ReleaseAsync("report", held.LeaseId);
         LockGrant grant = await Instances.GrantedAsync(next);
         breaking.Proxy.Admit();
-        await Eventually.CompletesAsync("the lock is broken", broken);
+        await Eventually.CompletesAsync("the lock is revoked", revoked);
 
         Assert.NotNull(await locks.RenewAsync("report", grant.LeaseId, null, default));
     }
 
     [Fact]
-    public async Task Every_instance_tells_which_leases_were_broken_by_their_tokens()
+    public async Task Revocation_stream_on_any_instance_reports_the_revoked_tokens()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
-        using Subscription<BrokenLease> told = await one.Leases.ListenToBrokenAsync(lastEventId: null, default);
+        using Subscription<RevokedLease> told = await one.Leases.ListenToRevokedAsync(lastEventId: null, default);
         Assert.Null(Assert.Single(await told.ReadAsync(s_wait.Wait, default)).FencingToken);
         LockGrant held = await Instances.GrantedAsync(two.Locks.AcquireAsync("report", s_try, default));
         LockGrant released = await Instances.GrantedAsync(two.Locks.AcquireAsync("other", s_try, default));
@@ -54,10 +57,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_broken_holder_has_lost_its_lease_and_the_next_in_line_gets_the_lock()
+    public async Task Revoked_holder_loses_its_lease_and_the_next_waiter_is_granted()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = one.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -76,9 +79,9 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task All_who_share_a_lock_are_broken_in_one_transaction()
+    public async Task All_shared_holders_are_revoked_in_one_transaction()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant[] held = await Task.WhenAll(
             Enumerable
                 .Range(0, 20)
@@ -90,15 +93,15 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await locks.ForceReleaseAsync("report", s_break);
 
         Assert.All(await Task.WhenAll(held.Select(grant => locks.RenewAsync("report", grant.LeaseId, null, default))), Assert.Null);
-        // The queue was changed once: by the transaction that ended them all, and granted the lock to the next one.
+        // The lock's last write is the grant, so the same transaction revoked all holders.
         LockGrant next = await Instances.GrantedAsync(waiting);
         Assert.Equal(next.FencingToken, (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.ModifiedZxid);
     }
 
     [Fact]
-    public async Task Breaking_what_nobody_holds_does_nothing()
+    public async Task Force_release_of_a_free_lock_does_nothing()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
 
         await locks.ForceReleaseAsync("report", s_break);
 
@@ -108,10 +111,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_repeated_break_spares_who_came_later_even_if_nobody_held_the_lock_at_first(bool wasHeld)
+    public async Task Retried_force_release_does_not_revoke_a_later_holder(bool wasHeld)
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant? held = wasHeld ? await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default)) : null;
         await one.ForceReleaseAsync("report", s_break with { Key = IdempotentRequestsTests.Request("k") });
         Assert.True(held is null || await one.RenewAsync("report", held.LeaseId, null, default) is null);
@@ -128,7 +131,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [InlineData(RequestKind.MultiRead, false)]
     [InlineData(RequestKind.Multi, false)]
     [InlineData(RequestKind.Multi, true)]
-    public async Task A_break_whose_answer_is_lost_is_done_once(RequestKind kind, bool keyed)
+    public async Task Force_release_with_a_lost_reply_is_applied_once(RequestKind kind, bool keyed)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         LockGrant held = await Instances.GrantedAsync(
@@ -145,10 +148,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_lock_that_changes_hands_all_the_time_is_broken_all_the_same()
+    public async Task Force_release_succeeds_while_the_lock_keeps_changing_hands()
     {
-        Locks locks = _instances.Start().Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         using var stop = new CancellationTokenSource();
         Task[] users =
         [
@@ -172,12 +175,12 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         }
 
         await stop.CancelAsync();
-        await Eventually.CompletesAsync("everybody got the lock", Task.WhenAll(users));
+        await Eventually.CompletesAsync("all clients were granted the lock", Task.WhenAll(users));
         await _instances.QueueIsAsync("report", 0);
     }
 
     [Fact]
-    public async Task Who_broke_whom_and_why_is_logged_in_one_line_without_lease_ids()
+    public async Task Force_release_logs_actor_reason_and_holders_in_one_escaped_line_without_lease_ids()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         LockGrant held = await Instances.GrantedAsync(
@@ -207,10 +210,10 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Of_more_holders_than_one_transaction_ends_all_are_broken()
+    public async Task Force_release_revokes_more_holders_than_fit_in_one_transaction()
     {
-        Locks locks = _instances.Start().Locks;
-        // Each looks at all before it: all at once, the last ones would wait for longer than a request may take.
+        LockRecipe locks = _instances.Start().Locks;
+        // Acquire in chunks, because 1,100 concurrent requests could exceed their deadline.
         foreach (int[] some in Enumerable.Range(0, 1_100).Chunk(100))
         {
             await Task.WhenAll(

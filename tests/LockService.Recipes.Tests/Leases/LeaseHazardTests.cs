@@ -1,11 +1,13 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>The known hazards of holders, waiters and leases that no other test is named after.</summary>
+/// <summary>Known hazards of leases: thundering herds, slow replies, clock jumps and duplicate expiry.</summary>
 public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -17,12 +19,12 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A13_what_a_release_costs_does_not_depend_on_how_many_wait()
+    public async Task Release_with_fifty_waiters_causes_no_thundering_herd_of_requests()
     {
-        // It does nothing for the service as a whole, which would be counted.
+        // This instance runs no background tasks, whose requests would be counted too.
         await using TestInstance here = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
-        Locks locks = here.Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = here.Locks;
+        LockRecipe other = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
         using var leaving = new CancellationTokenSource();
         Task<AcquireResult>[] waiting = [.. Enumerable.Range(0, 50).Select(_ => locks.AcquireAsync("report", s_wait, leaving.Token))];
@@ -32,7 +34,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await other.ReleaseAsync("report", held.LeaseId);
         await Instances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
 
-        // The queue is read once; a dozen leaves room for what an instance does now and then.
+        // The queue is read once. The margin allows for periodic requests.
         Assert.InRange(Requests() - before, 1, 12);
         await leaving.CancelAsync();
         await _instances.QueueIsAsync("report", 1);
@@ -43,7 +45,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Theory]
     [InlineData(45, true)]
     [InlineData(55, false)]
-    public Task L1_a_renewal_whose_answer_took_more_than_half_of_the_lease_is_no_success(int percent, bool succeeds) =>
+    public Task Renewal_whose_reply_takes_more_than_half_the_ttl_reports_an_unknown_outcome(int percent, bool succeeds) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -65,9 +67,9 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         });
 
     [Fact]
-    public async Task L1_the_time_that_was_waited_never_makes_a_deadline_later_than_the_lease()
+    public async Task Reported_wait_never_exceeds_the_time_from_request_to_grant()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         long sent = TimeProvider.System.GetTimestamp();
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
@@ -78,28 +80,28 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await locks.ReleaseAsync("report", held.LeaseId);
         LockGrant grant = await Instances.GrantedAsync(waiting);
 
-        // What is told ends before the grant can have been seen, and counts all that went before the release.
+        // The reported wait covers at least the time until the release, and at most the time until the response.
         Assert.InRange(grant.Waited, waitedAtLeast, TimeProvider.System.GetElapsedTime(sent));
     }
 
     [Fact]
-    public Task L1_what_ZooKeepers_answer_takes_is_not_told_as_waited() =>
+    public Task Reply_latency_is_not_counted_as_waiting_time() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Locks locks = site.Start(network: network).Locks;
+            LockRecipe locks = site.Start(network: network).Locks;
             LockGrant before = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             await locks.ReleaseAsync("report", before.LeaseId);
             network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
 
             LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
-            // The lease has begun by then: the client's deadline, which counts what was waited, would be later than its end.
+            // The lease starts before the reply arrives. Counting the stall would put the client's deadline after the lease's end.
             Assert.InRange(grant.Waited, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         });
 
     [Fact]
-    public async Task L2_a_lease_outlives_the_session_and_the_instance_that_granted_it()
+    public async Task Lease_outlives_the_session_and_the_instance_that_granted_it()
     {
         Coordination granting = _instances.Start();
         LockGrant held = await Instances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try, default));
@@ -113,7 +115,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public Task L7_a_wall_clock_that_jumps_neither_ends_a_lease_nor_keeps_it(int hours) =>
+    public Task Wall_clock_jump_neither_shortens_nor_extends_a_lease(int hours) =>
         Scenario.PlayAsync(async site =>
         {
             var clock = new JumpingClock(site.Clock);
@@ -136,7 +138,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         });
 
     [Fact]
-    public Task L9_of_several_instances_that_time_a_lease_all_end_it_once() =>
+    public Task Lease_tracked_by_several_instances_expires_exactly_once() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => site.Start())];
@@ -154,7 +156,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
             while (!ends.Exists(end => end.FencingToken == held.FencingToken))
             {
                 IReadOnlyList<LockEvent> told = await Eventually.CompletesAsync(
-                    "the end is told",
+                    "the end is reported",
                     events.ReadAsync(TimeSpan.FromMinutes(1), default)
                 );
                 ends.AddRange(told.Where(one => one.Type is LockEventType.Expired or LockEventType.Released));
@@ -165,9 +167,9 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         });
 
     [Fact]
-    public async Task F7_a_fencing_token_is_no_key_to_a_lease()
+    public async Task Fencing_token_cannot_be_used_as_a_lease_id()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         string token = held.FencingToken.ToString(System.Globalization.CultureInfo.InvariantCulture);
 

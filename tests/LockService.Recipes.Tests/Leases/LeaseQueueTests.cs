@@ -1,14 +1,14 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>The decisions about who is next, in every order in which three callers of some priorities can come, fall silent, be heard from again, and go.</summary>
+/// <summary>The pure grant logic, in every order in which three clients can arrive, stop responding, respond again and leave.</summary>
 public sealed class LeaseQueueTests
 {
     private const int Callers = 3;
 
-    /// <summary>What each caller wants: a lock alone (0), with others (-1), or so many permits; and their priorities.</summary>
+    /// <summary>What each client requests (0 for exclusive, -1 for shared, or a number of permits), and the clients' priorities.</summary>
     public static IEnumerable<object[]> Wishes =>
         from a in s_wishes
         from b in s_wishes
@@ -21,21 +21,23 @@ public sealed class LeaseQueueTests
 
     private static readonly int[] s_wishes = [0, -1, 1, 2];
 
+    /// <summary>Orders that reach the same stored queue are explored from there only once.</summary>
     [Theory]
     [MemberData(nameof(Wishes))]
-    public void Every_order_keeps_the_rules(int a, int b, int c, string priorities)
-    {
-        Waiter[] callers = [.. ((int[])[a, b, c]).Select((wish, i) => Newcomer($"{i}", wish) with { Priority = priorities[i] - '0' })];
-        LeaseQueue start = a > 0 ? new LeaseQueue { Limit = new PermitLimit(2, Members: null, IsSet: true) } : LeaseQueue.Empty;
-        int ends = 0;
-        Play(start, new Step[Callers], [], callers, ref ends);
+    public void Invariants_hold_in_every_event_order(int a, int b, int c, string priorities) =>
+        PlayEveryOrder(a, b, c, priorities, explored: []);
 
-        // 3 callers with 4 steps each.
-        Assert.Equal(34_650, ends);
-    }
+    /// <summary>
+    /// Also covers the parts of a queue that are not stored, which can differ between orders that reach the same stored queue.
+    /// </summary>
+    [Theory]
+    [Trait("Category", "Long")]
+    [MemberData(nameof(Wishes))]
+    public void Invariants_hold_in_every_event_order_without_state_pruning(int a, int b, int c, string priorities) =>
+        PlayEveryOrder(a, b, c, priorities, explored: null);
 
     [Fact]
-    public void One_who_waits_for_several_locks_is_called_and_keeps_out_whom_it_would_keep_out_as_a_holder()
+    public void Multilock_waiter_at_the_front_reserves_the_lock_against_later_requests()
     {
         LeaseQueue queue = LeaseQueue
             .Empty.Enter(Newcomer("joint", 0) with { IsJoint = true })
@@ -51,7 +53,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void A_named_successor_is_called_before_all_others_and_they_keep_their_order()
+    public void Named_successor_goes_first_and_the_others_keep_their_order()
     {
         LeaseQueue queue = Held("old", "first", "named", "last").End(new Ending("old")).Name(one => one.Lease.Owner == "named").Advance();
 
@@ -62,7 +64,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void During_a_lock_delay_nobody_has_the_lock()
+    public void Lock_delay_blocks_grants_until_it_ends()
     {
         var delay = new Holder("delay-1", "old", LockMode.Exclusive) { IsDelay = true };
         LeaseQueue queue = Held("old", "next").End(new Ending("old") { Delay = delay }).Advance();
@@ -72,10 +74,10 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void A_request_that_comes_again_has_one_place()
+    public void Retry_with_the_same_key_occupies_one_queue_position()
     {
-        Waiter first = Newcomer("first", 0) with { Key = new("1/k", "") };
-        Waiter again = Newcomer("again", 0) with { Key = new("1/k", "") };
+        Waiter first = Newcomer("first", 0) with { Key = new("1/k", "", 600) };
+        Waiter again = Newcomer("again", 0) with { Key = new("1/k", "", 600) };
         LeaseQueue queue = Held("old").Enter(first).Enter(Newcomer("other", 0));
 
         Assert.Equal(["again", "other"], queue.Pause("first", true).Enter(again).Waiters.Select(one => one.Node));
@@ -84,7 +86,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void Members_of_a_pool_are_one_holders_each()
+    public void Each_pool_member_is_assigned_to_one_holder()
     {
         LeaseQueue queue = LeaseQueue.Empty.SetLimit(new PermitLimit(3, ["a", "b", "c"], IsSet: true));
         queue = queue.Enter(Newcomer("x", 2)).Enter(Newcomer("y", 1)).Enter(Newcomer("z", 1)).Advance();
@@ -96,13 +98,13 @@ public sealed class LeaseQueueTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Who_has_waited_longest_is_served_after_nine_of_a_higher_priority(bool isJoint)
+    public void Oldest_waiter_is_served_after_being_overtaken_nine_times(bool isJoint)
     {
         LeaseQueue queue = Held("old").Enter(Newcomer("long", 0) with { IsJoint = isJoint }).Enter(Newcomer("later", 0));
         var served = new List<string>();
         for (int i = 0; i < 25; i++)
         {
-            // There are always two of them.
+            // Add two high-priority waiters per grant, so that one is always waiting.
             queue = queue
                 .Enter(Newcomer($"high {2 * i}", 0) with { Priority = 1 + (i % 9) })
                 .Enter(Newcomer($"high {(2 * i) + 1}", 0) with { Priority = 9 });
@@ -116,7 +118,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void Several_turns_of_one_write_count_one_by_one()
+    public void Grants_in_one_write_each_count_towards_the_overtaking_limit()
     {
         LeaseQueue queue = LeaseQueue
             .Empty.SetLimit(new PermitLimit(12, Members: null, IsSet: true))
@@ -133,7 +135,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void Callers_of_one_priority_stand_in_the_order_in_which_they_came_whatever_has_gone_before_them()
+    public void Equal_priorities_keep_arrival_order_for_any_overtaking_count()
     {
         Waiter[] waiters = [.. Enumerable.Range(0, 40).Select(i => Newcomer($"{i}", 0) with { Priority = i * 7 % 3, IsPaused = false })];
 
@@ -148,7 +150,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void Who_asks_for_nothing_special_takes_no_more_room_than_before()
+    public void Default_options_are_omitted_from_the_stored_queue()
     {
         string written = System.Text.Encoding.UTF8.GetString(Held("old", "next").ToBytes());
 
@@ -162,7 +164,7 @@ public sealed class LeaseQueueTests
     }
 
     [Fact]
-    public void It_is_read_as_it_was_written()
+    public void Queue_survives_serialization()
     {
         LeaseQueue queue = Held("old", "next") with
         {
@@ -175,8 +177,27 @@ public sealed class LeaseQueueTests
         Assert.Null(LeaseQueue.Parse("something else"u8.ToArray()));
     }
 
-    private static void Play(LeaseQueue queue, Step[] steps, List<string> came, Waiter[] callers, ref int ends)
+    private static void PlayEveryOrder(int a, int b, int c, string priorities, Dictionary<string, int>? explored)
     {
+        Waiter[] callers = [.. ((int[])[a, b, c]).Select((wish, i) => Newcomer($"{i}", wish) with { Priority = priorities[i] - '0' })];
+        LeaseQueue start = a > 0 ? new LeaseQueue { Limit = new PermitLimit(2, Members: null, IsSet: true) } : LeaseQueue.Empty;
+
+        // The number of interleavings of 3 clients with 4 steps each.
+        Assert.Equal(34_650, Play(start, new Step[Callers], [], callers, explored));
+    }
+
+    /// <summary>Plays the remaining steps in every order and returns the number of orders.</summary>
+    private static int Play(LeaseQueue queue, Step[] steps, List<string> came, Waiter[] callers, Dictionary<string, int>? explored)
+    {
+        string state = explored is null
+            ? ""
+            : $"{string.Join(',', steps)} {string.Join(',', came)} {Convert.ToBase64String(queue.ToBytes())}";
+        if (explored is not null && explored.TryGetValue(state, out int known))
+        {
+            return known;
+        }
+
+        int ends = 0;
         bool isOver = true;
         for (int caller = 0; caller < Callers; caller++)
         {
@@ -201,7 +222,7 @@ public sealed class LeaseQueueTests
             ).Advance();
             List<string> order = next[caller] == Step.Here ? [.. came, node] : came;
             AssertRules(queue, after, order);
-            Play(after, next, order, callers, ref ends);
+            ends += Play(after, next, order, callers, explored);
         }
 
         if (isOver)
@@ -210,6 +231,9 @@ public sealed class LeaseQueueTests
             Assert.Empty(queue.Waiters);
             ends++;
         }
+
+        explored?.Add(state, ends);
+        return ends;
     }
 
     private static void AssertRules(LeaseQueue before, LeaseQueue after, List<string> came)
@@ -218,7 +242,7 @@ public sealed class LeaseQueueTests
         Assert.True(!isAlone || after.Holders.Length == 1, "A lock has an exclusive holder and another one.");
         Assert.True(after.Held <= (after.Limit?.Permits ?? 0), "More permits are out than there are.");
 
-        // The highest priority first, and within each first come, first served: among those of whom signs of life are heard.
+        // Among responsive waiters, grants follow descending priority and then arrival order.
         Assert.Equal(came.Where(node => after.Waiters.Any(one => one.Node == node)), after.Waiters.Select(one => one.Node));
         foreach (Waiter granted in after.Holders.Where(one => before.HolderOf(one.Node) is null).Select(one => one.Grant!))
         {
@@ -231,13 +255,13 @@ public sealed class LeaseQueueTests
             );
         }
 
-        // Nobody waits who could have it.
-        if (after.InTurn.FirstOrDefault(one => !one.IsPaused) is { } first)
+        // No waiter is left waiting if it could be granted.
+        if (after.InGrantOrder.FirstOrDefault(one => !one.IsPaused) is { } first)
         {
             bool fits = after.Limit is { } limit
                 ? after.Held + first.Lease.Permits <= limit.Permits
                 : after.Holders.Length == 0 || (first.Lease.Mode == LockMode.Shared && !isAlone);
-            Assert.False(fits, "The first one could have it.");
+            Assert.False(fits, "The first waiter could be granted.");
         }
     }
 

@@ -1,13 +1,15 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
 /// <summary>
-/// What a sweep need not look at, and what it must: holders can come, go and be renewed elsewhere, through an instance that is gone before anybody
-/// else hears of it. Nothing sweeps here but the tests.
+/// The sweep must find the leases that another instance granted or renewed before it died, and should read little otherwise. Only the tests
+/// run sweeps here.
 /// </summary>
 public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -19,17 +21,17 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public async Task InitializeAsync()
     {
         _here = await TestInstance.StartAsync(zooKeeper);
-        _sweep = new LeaseSweep(_here.Held, LeaseKind.Lock);
+        _sweep = _here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
     }
 
     public async Task DisposeAsync() => await _here.DisposeAsync();
 
     [Fact]
-    public Task Who_took_the_place_of_a_holder_that_is_timed_here_is_found() =>
+    public Task Sweep_finds_a_new_holder_that_replaced_a_tracked_one() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
-            var sweep = new LeaseSweep(here.Held, LeaseKind.Lock);
+            var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             LockGrant before = await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
             await sweep.RunAsync(default);
             await using (Coordination there = site.StartWithoutUpkeep())
@@ -44,11 +46,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task Who_shares_a_lock_with_a_holder_that_is_timed_here_is_found() =>
+    public Task Sweep_finds_a_new_shared_holder_next_to_a_tracked_one() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
-            var sweep = new LeaseSweep(here.Held, LeaseKind.Lock);
+            var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
             await using (Coordination there = site.StartWithoutUpkeep())
@@ -62,12 +64,12 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task A_lease_that_was_shortened_elsewhere_ends_when_it_has_to() =>
+    public Task Lease_shortened_by_another_instance_expires_after_its_new_ttl() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
             LockGrant lease = await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_long, default));
-            await using var refresh = new LeaseRefresh(here.Services);
+            LeaseRefresh refresh = here.Get<LeaseRefresh>();
             await refresh.RefreshAsync(TimeSpan.Zero, default);
             await using (Coordination there = site.StartWithoutUpkeep())
             {
@@ -82,11 +84,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public async Task A_lease_that_was_released_elsewhere_is_forgotten()
+    public async Task Lease_released_by_another_instance_is_no_longer_tracked()
     {
         LockGrant lease = await Instances.GrantedAsync(_here.Locks.AcquireAsync("report", s_long, default));
         string holder = $"/lockservice/locks/report/{Assert.Single(await _here.Direct.ContendersAsync("report"))}";
-        await using var refresh = new LeaseRefresh(_here.Services);
+        LeaseRefresh refresh = _here.Get<LeaseRefresh>();
         await refresh.RefreshAsync(TimeSpan.Zero, default);
         await using TestInstance there = await ThereAsync();
         await there.Locks.ReleaseAsync("report", lease.LeaseId);
@@ -97,11 +99,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task What_is_held_costs_no_request_while_other_instances_do_nothing()
+    public async Task Sweep_reads_no_locks_while_other_instances_commit_nothing()
     {
         await using TestInstance there = await ThereAsync();
         await Instances.GrantedAsync(there.Locks.AcquireAsync("theirs", s_long, default));
-        await using var refresh = new LeaseRefresh(_here.Services);
+        LeaseRefresh refresh = _here.Get<LeaseRefresh>();
         await Task.WhenAll(
             Enumerable.Range(0, 600).Select(i => Instances.GrantedAsync(_here.Locks.AcquireAsync($"mine-{i}", s_long, default)))
         );
@@ -110,18 +112,18 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
         await SweepAndRefreshAsync(refresh);
 
-        // The markers of the others' lanes, twice, and the names of the locks. To look at 601 locks would take three more to list them, and two to read them.
+        // Two reads of the other instances' sequence znodes, and one listing of the locks. Reading all 601 locks would take five more.
         Assert.Equal(3, Reads() - before);
 
         int Reads() => _here.Proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead);
     }
 
     [Fact]
-    public Task Locks_whose_leases_have_ended_leave_nothing_behind() =>
+    public Task Expired_lock_leaves_no_znode() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
-            var sweep = new LeaseSweep(here.Held, LeaseKind.Lock);
+            var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_short, default));
             await sweep.RunAsync(default);
             await site.Observer.QueueIsAsync("report", 0);
@@ -134,11 +136,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task A_holder_that_nobody_can_know_of_is_found_in_the_end() =>
+    public Task Holder_written_without_a_commit_pipeline_is_eventually_found() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
-            var sweep = new LeaseSweep(here.Held, LeaseKind.Lock);
+            var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
             LeaseQueue queue = await site.Observer.QueueAsync("report");

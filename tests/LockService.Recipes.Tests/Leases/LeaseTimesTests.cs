@@ -2,15 +2,17 @@ using System.Text;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>What is left of a lease survives all instances, so that restarts do not prolong what a dead holder or a lock delay keeps from others.</summary>
+/// <summary>
+/// The remaining time of long leases is saved, so that restarts do not extend the lease of a dead holder or a lock delay.
+/// </summary>
 public sealed class LeaseTimesTests
 {
     private static readonly AcquireOptions s_held = new() { Owner = "dead", Ttl = TimeSpan.FromMinutes(10) };
 
     [Fact]
-    public Task A_restart_gives_the_lease_of_a_dead_holder_no_second_time() =>
+    public Task Restart_does_not_restart_the_ttl_of_a_dead_holder() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination first = site.Start();
@@ -27,7 +29,7 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task A_crash_adds_no_more_than_two_minutes_to_a_lock_delay() =>
+    public Task Crash_extends_a_lock_delay_by_at_most_two_minutes() =>
         Scenario.PlayAsync(async site =>
         {
             var delay = TimeSpan.FromMinutes(10);
@@ -50,7 +52,7 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task Instances_that_are_restarted_in_turn_end_the_lease_of_a_dead_holder_in_time() =>
+    public Task Lease_of_a_dead_holder_expires_in_time_during_rolling_restarts() =>
         Scenario.PlayAsync(async site =>
         {
             var running = new Queue<Coordination>([site.Start(), site.Start()]);
@@ -71,13 +73,13 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task After_an_outage_a_holder_has_its_whole_time_again_whatever_was_written_down() =>
+    public Task Outage_restarts_the_ttl_despite_a_saved_remaining_time() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
             LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
-            // Two minutes are left, and written down.
+            // Two minutes remain, and that time has been saved.
             await site.PassAsync(s_held.Ttl * 0.8);
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();
@@ -87,7 +89,7 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task After_an_outage_a_holder_has_its_whole_time_again_although_the_instance_has_taken_over_what_was_left() =>
+    public Task Outage_restarts_the_ttl_of_a_lease_taken_over_from_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination first = site.Start();
@@ -109,7 +111,7 @@ public sealed class LeaseTimesTests
     [InlineData("[null]")]
     [InlineData("[{}]")]
     [InlineData("""[{"path":"/x","leftMs":9223372036854775807}]""")]
-    public Task What_somebody_else_writes_in_its_place_keeps_no_instance_from_its_work(string written) =>
+    public Task Invalid_saved_lease_times_are_ignored_and_overwritten(string written) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -127,7 +129,7 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task A_holder_that_renews_after_a_restart_has_its_whole_lease() =>
+    public Task Renewal_after_a_restart_gives_the_full_ttl() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination first = site.Start();

@@ -1,12 +1,13 @@
+using LockService.Recipes.Locks;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Many callers on one lock through two instances: nobody holds it together with somebody else, and the tokens rise.</summary>
+/// <summary>Many clients contend for one lock through several instances. Mutual exclusion must hold, and tokens must increase.</summary>
 public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>Far more than the answer to a grant takes, and less than the test goes on granting.</summary>
+    /// <summary>How long to wait for the response to a grant: much longer than it takes, but shorter than the test.</summary>
     private static readonly TimeSpan s_answer = TimeSpan.FromSeconds(3);
 
     private Instances _instances = null!;
@@ -16,11 +17,11 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Waiting_callers_hold_a_hot_lock_one_after_the_other()
+    public async Task Waiting_clients_hold_a_hot_lock_one_at_a_time()
     {
         const int clients = 20;
         const int cycles = 40;
-        Locks[] locks = [_instances.Start().Locks, _instances.Start().Locks];
+        LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks];
         var witness = new ExclusionWitness();
 
         await Task.WhenAll(
@@ -50,10 +51,10 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Callers_that_do_not_wait_never_hold_a_lock_together()
+    public async Task Clients_that_retry_without_waiting_never_hold_the_lock_together()
     {
         const int clients = 16;
-        Locks[] locks = [_instances.Start().Locks, _instances.Start().Locks];
+        LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks];
         var witness = new ExclusionWitness();
 
         await Task.WhenAll(
@@ -84,22 +85,32 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Nobody_is_told_held_while_nobody_holds_the_lock(bool someWaitAndLeave)
+    public Task Free_lock_is_never_reported_as_held(bool someWaitAndLeave) => TryRepeatedlyAsync(someWaitAndLeave, TimeSpan.Zero);
+
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_free_lock_is_never_reported_as_held_during_8_seconds_of_contention(bool someWaitAndLeave) =>
+        TryRepeatedlyAsync(someWaitAndLeave, TimeSpan.FromSeconds(8));
+
+    /// <summary>Runs for at least the given time and at least 100 grants.</summary>
+    private async Task TryRepeatedlyAsync(bool someWaitAndLeave, TimeSpan duration)
     {
         const int clients = 12;
         const int enough = 100;
-        Locks[] locks = [_instances.Start().Locks, _instances.Start().Locks, _instances.Start().Locks];
+        LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks, _instances.Start().Locks];
         var gate = new Lock();
         int holding = 0;
         int grants = 0;
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(8), TimeProvider.System);
+        using var stop = new CancellationTokenSource(duration, TimeProvider.System);
 
         await Task.WhenAll(
             Enumerable
                 .Range(0, clients)
                 .Select(async client =>
                 {
-                    Locks mine = locks[client % locks.Length];
+                    LockRecipe mine = locks[client % locks.Length];
                     bool waits = someWaitAndLeave && client % 4 == 0;
                     var options = new AcquireOptions
                     {
@@ -132,9 +143,10 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                         }
                         else if (!waits)
                         {
-                            // Whoever was granted the lock meanwhile is heard of when he is answered, at the latest.
+                            // A rejection is valid only if some client was granted the lock in the meantime, whose response may still be in
+                            // flight.
                             await Eventually.TrueAsync(
-                                "somebody was granted the lock that was called held",
+                                "a client was granted the lock that was reported as held",
                                 () =>
                                 {
                                     lock (gate)
@@ -153,7 +165,7 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
     [Fact]
     public async Task Readers_and_writers_never_hold_a_lock_together()
     {
-        Locks[] locks = [_instances.Start().Locks, _instances.Start().Locks];
+        LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks];
         var gate = new Lock();
         int readers = 0;
         int writers = 0;

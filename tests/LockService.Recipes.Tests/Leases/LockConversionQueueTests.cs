@@ -1,13 +1,13 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Who has a lock when its mode changes, decided in memory.</summary>
+/// <summary>Mode conversions in the pure grant logic.</summary>
 public sealed class LockConversionQueueTests
 {
     [Fact]
-    public void A_lock_that_becomes_shared_is_shared_by_those_who_wait_right_behind()
+    public void Downgrade_also_grants_the_readers_at_the_front_of_the_queue()
     {
         LeaseQueue queue = Holding("a", LockMode.Exclusive)
             .Enter(Waiting("b", LockMode.Shared))
@@ -24,7 +24,7 @@ public sealed class LockConversionQueueTests
     }
 
     [Fact]
-    public void A_holder_that_wants_the_lock_alone_waits_for_the_others_and_before_all_who_wait()
+    public void Upgrade_waits_for_the_other_holders_and_goes_before_all_waiters()
     {
         LeaseQueue queue = Holding("a", LockMode.Shared)
             .Enter(Waiting("b", LockMode.Shared))
@@ -43,7 +43,7 @@ public sealed class LockConversionQueueTests
     }
 
     [Fact]
-    public void Only_another_holders_conversion_is_in_the_way_of_one()
+    public void Only_the_upgrade_of_another_holder_counts_as_a_conflict()
     {
         LeaseQueue queue = Holding("a", LockMode.Shared)
             .Enter(Waiting("b", LockMode.Shared))
@@ -56,7 +56,7 @@ public sealed class LockConversionQueueTests
     }
 
     [Fact]
-    public void Who_loses_the_lease_waits_for_its_conversion_no_more()
+    public void Pending_upgrade_is_removed_when_its_lease_ends()
     {
         LeaseQueue queue = Holding("a", LockMode.Shared)
             .Enter(Waiting("b", LockMode.Shared))

@@ -1,16 +1,18 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Holders whose lock gets another mode, at any instance and without giving it back.</summary>
+/// <summary>Converting a lease between shared and exclusive mode without releasing it.</summary>
 public sealed class LockConversionTests
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public Task A_holder_shares_its_lock_with_those_right_behind_and_nobody_has_it_in_between() =>
+    public Task Downgrade_admits_the_waiting_readers_without_letting_a_writer_in() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -36,7 +38,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task A_holder_gets_its_lock_alone_after_the_other_holders_and_before_all_who_wait() =>
+    public Task Upgrade_is_granted_after_the_other_holders_release_and_before_all_waiters() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -64,7 +66,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task Of_two_holders_that_want_the_lock_alone_the_second_is_refused() =>
+    public Task Second_concurrent_upgrade_is_rejected_as_a_conflict() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -81,7 +83,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task Who_does_not_get_the_lock_alone_in_time_goes_on_sharing_it() =>
+    public Task Timed_out_upgrade_keeps_the_shared_lease() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -102,13 +104,13 @@ public sealed class LockConversionTests
                     ? (renewed.Mode, renewed.FencingToken)
                     : default
             );
-            // Nobody waits any more.
+            // The failed upgrade has left the queue, so it blocks neither a conversion nor a new reader.
             await ConvertedAsync(instance, other, LockMode.Shared);
             await AcquireAsync(instance, LockMode.Shared);
         });
 
     [Fact]
-    public Task A_lease_that_ends_while_its_holder_waits_to_be_alone_is_lost() =>
+    public Task Upgrade_fails_when_its_lease_expires_during_the_wait() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -121,7 +123,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task A_lock_that_has_the_wanted_mode_keeps_its_token() =>
+    public Task Conversion_to_the_current_mode_keeps_the_token() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -131,7 +133,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task A_conversion_under_a_key_is_done_once_and_answered_again_at_any_instance() =>
+    public Task Keyed_conversion_is_applied_once_and_its_retry_returns_the_current_lease() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -148,7 +150,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task A_converted_lease_lasts_its_time_from_then_on_but_no_longer_than_it_may_be_held() =>
+    public Task Conversion_restarts_the_ttl_within_the_maximum_hold_time() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -165,7 +167,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task Who_follows_the_lock_is_told_of_its_new_mode_and_token() =>
+    public Task Conversion_event_carries_the_new_mode_and_token() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -180,7 +182,7 @@ public sealed class LockConversionTests
         });
 
     [Fact]
-    public Task However_many_wait_to_share_a_lock_all_get_it() =>
+    public Task Downgrade_grants_all_waiting_readers_however_many_there_are() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());

@@ -1,11 +1,13 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Locks that stay closed for a while after a lease that its holder did not end.</summary>
+/// <summary>Lock delays, which keep a lock unavailable for a while after its lease expires or is revoked.</summary>
 public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(3);
@@ -20,11 +22,11 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public Task After_a_lease_has_run_out_the_lock_is_closed_to_who_tries_and_opens_to_who_waits() =>
+    public Task Lock_delay_after_an_expiry_rejects_tries_and_then_grants_the_waiter() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
-            Locks other = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
             Task<AcquireResult> waiting = other.AcquireAsync("report", s_wait, default);
             await site.Observer.IsClosedAsync("report");
@@ -45,9 +47,9 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public async Task A_lease_that_is_released_leaves_the_lock_open()
+    public async Task Release_starts_no_lock_delay()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default)
         );
@@ -58,10 +60,10 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_delay_survives_renewals() =>
+    public Task Lock_delay_setting_survives_renewals() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default)
             );
@@ -72,9 +74,9 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public async Task A_broken_lock_is_closed_and_opens_if_it_is_broken_once_more()
+    public async Task Force_release_starts_the_lock_delay_and_a_second_one_ends_it()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -88,9 +90,9 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_closure_is_nobodys_to_renew_to_verify_or_to_list()
+    public async Task Lock_delay_cannot_be_renewed_released_or_verified_and_is_listed_without_a_holder()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default));
         await locks.ForceReleaseAsync("report", s_break);
         string closure = Assert.Single(await _instances.ContendersAsync("report"));
@@ -102,16 +104,16 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.False(await locks.VerifyAsync("report", leaseId, default));
         Assert.False(await locks.VerifyAsync("report", stat.CreatedZxid, default));
         Assert.Null(await locks.GetLeaseAsync(leaseId, default));
-        Assert.Empty((await locks.ListAsync("", "", 10, default)).Items);
+        Assert.Empty(Assert.Single((await locks.ListAsync("", "", 10, default)).Items).Holders);
         Assert.Equal(0, stat.EphemeralOwner);
         Assert.Equal(closure, Assert.Single(await _instances.ContendersAsync("report")));
     }
 
     [Fact]
-    public Task Who_shares_the_lock_keeps_it_when_the_lease_of_another_one_runs_out_and_nobody_joins_meanwhile() =>
+    public Task Lock_delay_of_one_shared_holder_keeps_the_other_holders_and_admits_no_new_ones() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant first = await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared, LockDelay = TimeSpan.FromMinutes(10) }, default)
             );
@@ -129,11 +131,11 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Of_two_instances_that_end_a_lease_at_once_one_closes_the_lock() =>
+    public Task Concurrent_expiry_by_two_instances_starts_one_lock_delay() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start().Locks;
-            Locks two = site.Start().Locks;
+            LockRecipe one = site.Start().Locks;
+            LockRecipe two = site.Start().Locks;
             string[] names = [.. Enumerable.Range(0, 20).Select(i => $"l{i}")];
             await Task.WhenAll(
                 names.Select(name =>
@@ -144,7 +146,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
             await Task.WhenAll(names.Select(site.Observer.IsClosedAsync));
 
-            // Whoever was second looks once more within this time.
+            // Give the losing instance time to retry.
             await site.PassAsync(TimeSpan.FromSeconds(5));
             foreach (string name in names)
             {
@@ -156,14 +158,16 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [InlineData(nameof(VirtualNetwork.DropNextReply))]
     [InlineData(nameof(VirtualNetwork.CutBeforeForwarding))]
     [InlineData(nameof(VirtualNetwork.ResetInMidReply))]
-    public Task A_lease_ends_in_one_closure_when_the_answer_is_lost_and_that_ends_in_time(string fault) =>
+    public Task Expiry_with_a_lost_reply_starts_one_lock_delay_that_ends_on_time(string fault) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Locks locks = site.Start(network: network).Locks;
-            await Instances.GrantedAsync(locks.AcquireAsync("report", s_short, default));
+            Coordination instance = site.Start(network: network);
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_short, default));
             network.Strike(fault, RequestKind.Multi);
             await site.Observer.IsClosedAsync("report");
+            // The instance starts timing the delay when it has reconnected and learned that its write was applied.
+            await Eventually.TrueAsync("the instance has reconnected", () => instance.Status.Connected);
             TimeSpan closed = site.Now - TimeSpan.FromMilliseconds(20);
 
             await site.Observer.QueueIsAsync("report", 0);
@@ -173,7 +177,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task A_closure_whose_instance_is_gone_is_ended_by_another_one() =>
+    public Task Lock_delay_of_a_stopped_instance_is_ended_by_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination closing = site.Start();

@@ -1,17 +1,18 @@
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Every step of the lock recipe with its answer lost, or cut off before it was sent: the effect is there exactly once.</summary>
+/// <summary>Each step of the lock recipe takes effect exactly once when its request or reply is lost.</summary>
 public sealed class LockFaultTests
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
-    /// <summary>An instance that loses its session soon, and does not give up before.</summary>
+    /// <summary>Options for an instance whose session expires well before its requests time out.</summary>
     private static readonly Func<CoordinationOptions, CoordinationOptions> s_patient = options =>
         options with
         {
@@ -19,20 +20,20 @@ public sealed class LockFaultTests
             StoreDeadline = TimeSpan.FromSeconds(20),
         };
 
-    /// <summary>After this the session of such an instance is over.</summary>
+    /// <summary>Long enough for that instance's session to expire.</summary>
     private static readonly TimeSpan s_expired = TimeSpan.FromSeconds(6);
 
-    /// <summary>An instance whose session outlives what happens here.</summary>
+    /// <summary>Options for an instance whose session outlasts the faults in these tests.</summary>
     private static readonly Func<CoordinationOptions, CoordinationOptions> s_lasting = options =>
         options with
         {
             SessionTimeout = TimeSpan.FromSeconds(60),
         };
 
-    /// <summary>Enough for all that an instance does at once.</summary>
+    /// <summary>Long enough for an instance to finish all work that needs no timer.</summary>
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Answers are away for so long.</summary>
+    /// <summary>How long replies are stalled.</summary>
     private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(1);
 
     public static TheoryData<string, RequestKind> Faults(params RequestKind[] kinds)
@@ -50,7 +51,7 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Create2, RequestKind.Multi } })]
-    public Task A_free_lock_is_granted_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Free_lock_is_granted_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -66,12 +67,12 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task A_waiter_enters_the_queue_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Waiter_is_queued_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             network.Strike(fault, kind);
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
@@ -87,12 +88,12 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead } })]
-    public Task A4_a_waiter_hears_of_its_grant_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Waiter_receives_its_grant_despite_a_lost_read(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.PassAsync(s_moment);
@@ -108,7 +109,7 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
-    public Task A_release_hands_the_lock_over_once_when_its_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Release_with_a_lost_reply_hands_the_lock_over_once(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -128,7 +129,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A_release_whose_session_expires_on_the_way_grants_the_lock_to_the_next_one() =>
+    public Task Release_resent_after_a_session_expiry_grants_the_next_waiter() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -141,13 +142,13 @@ public sealed class LockFaultTests
 
             Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
 
-            // No other instance has seen that its place was gone.
+            // The waiter is still queued, because no other instance has noticed that its session expired.
             LockGrant next = await Instances.GrantedAsync(waiting);
             Assert.Equal(next.FencingToken, (await site.Observer.HolderAsync("report")).CreatedZxid);
         });
 
     [Fact]
-    public Task An_acquisition_whose_session_expires_before_it_has_looked_goes_on_with_the_next_session() =>
+    public Task Acquire_continues_on_a_new_session_after_an_expiry_during_its_first_read() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -165,7 +166,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A_hand_over_that_was_carried_out_before_the_session_expired_is_a_grant() =>
+    public Task Handover_committed_before_the_session_expired_is_delivered() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -184,7 +185,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A7_a_hand_over_to_a_caller_who_left_meanwhile_is_given_back() =>
+    public Task Handover_to_a_cancelled_waiter_is_released() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -209,7 +210,7 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
-    public Task A_release_is_acknowledged_and_done_once_when_its_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Release_with_a_lost_reply_reports_success_and_is_applied_once(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -226,7 +227,7 @@ public sealed class LockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task L4_a_renewal_bumps_the_version_once_when_its_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Renewal_is_written_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -241,12 +242,12 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A3_a_waiter_whose_session_expires_is_refused_and_never_granted() =>
+    public Task Waiter_removed_after_its_session_expired_fails_and_is_never_granted() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(s_patient, network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
             await site.Observer.QueueIsAsync("report", 2);
@@ -262,7 +263,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A8_a_waiter_that_hangs_up_while_ZooKeeper_is_away_is_removed_when_it_is_back() =>
+    public Task Waiter_cancelled_during_an_outage_is_removed_after_the_reconnect() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -282,7 +283,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task A_waiter_whose_creation_was_not_answered_before_its_caller_left_is_removed() =>
+    public Task Waiter_cancelled_before_the_reply_to_its_queueing_write_is_removed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -300,7 +301,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task L6_an_outage_longer_than_the_lease_does_not_end_it() =>
+    public Task Outage_longer_than_the_ttl_does_not_expire_the_lease() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -319,7 +320,7 @@ public sealed class LockFaultTests
         });
 
     [Fact]
-    public Task Without_ZooKeeper_a_call_is_refused_as_unavailable_within_the_deadline_and_does_nothing() =>
+    public Task Calls_during_an_outage_fail_at_the_deadline_and_change_nothing() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();

@@ -1,13 +1,20 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Locks;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>What locks do in one transaction: take a free lock, hand one over, and carry along what the caller wants to happen with it.</summary>
+/// <summary>Acquire, handover and the idempotency record each take a single transaction.</summary>
 public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -28,11 +35,11 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_lock_released_here_is_taken_again_and_released_with_one_request_each()
+    public async Task Uncontended_acquire_and_release_take_one_request_each()
     {
-        // It has nothing to do but what it is asked for.
+        // This instance runs no background tasks, so all its requests are the test's.
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        Locks locks = instance.Locks;
+        LockRecipe locks = instance.Locks;
         LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         await locks.ReleaseAsync("report", first.LeaseId);
         int before = instance.Proxy.Requests.Count(request => request.Xid > 0);
@@ -45,11 +52,11 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_renewal_of_what_was_granted_here_takes_one_request()
+    public async Task Renewal_through_the_granting_instance_takes_one_request()
     {
-        // It has nothing to do but what it is asked for.
+        // This instance runs no background tasks, so all its requests are the test's.
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        Locks locks = instance.Locks;
+        LockRecipe locks = instance.Locks;
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         int before = instance.Proxy.Requests.Count(request => request.Xid > 0);
 
@@ -62,10 +69,10 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_lock_that_is_believed_to_be_free_and_is_not_is_not_granted()
+    public async Task Lock_cached_as_free_is_not_granted_when_another_instance_holds_it()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant first = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await one.ReleaseAsync("report", first.LeaseId);
         LockGrant second = await Instances.GrantedAsync(two.AcquireAsync("report", s_try, default));
@@ -76,10 +83,10 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Who_knows_an_earlier_queue_of_the_same_version_does_not_write_over_the_one_that_is_there()
+    public async Task Stale_cached_queue_with_the_same_version_does_not_overwrite_a_recreated_lock()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant first = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await two.ReleaseAsync("report", first.LeaseId);
         LockGrant second = await Instances.GrantedAsync(two.AcquireAsync("report", s_try with { Owner = "the second" }, default));
@@ -93,34 +100,34 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_lock_that_another_instance_left_free_is_taken_without_queueing()
+    public async Task Free_lock_is_granted_by_another_instance_without_queueing()
     {
-        Locks one = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
         LockGrant first = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         await one.ReleaseAsync("report", first.LeaseId);
 
         LockGrant second = await Instances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_wait, default));
 
-        // Its node was made in the transaction of the grant.
+        // The lock's znode was created by the transaction that granted the lease.
         Assert.Equal(second.FencingToken, (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.CreatedZxid);
     }
 
     [Fact]
-    public Task A_release_grants_the_lock_to_a_waiter_of_its_instance_in_the_same_transaction() =>
+    public Task Release_grants_a_local_waiter_in_the_same_transaction() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
             await site.Observer.QueueIsAsync("report", 4);
 
             for (int left = 3; left > 0; left--)
             {
-                // Their instance knows that they wait.
+                // Let the instance process the replies to the waiters' writes.
                 await site.PassAsync(TimeSpan.FromSeconds(1));
                 await locks.ReleaseAsync("report", held.LeaseId);
 
-                // The queue last changed in the transaction that granted the lock: the release was no other one.
+                // The lock's last write has the zxid of the grant, so the release was part of the same transaction.
                 Stat? directory = await site.Observer.ExistsAsync("/lockservice/locks/report");
                 Task<AcquireResult> granted = await Task.WhenAny(waiting);
                 waiting.Remove(granted);
@@ -131,9 +138,9 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         });
 
     [Fact]
-    public async Task A_release_grants_the_lock_to_all_readers_that_are_next()
+    public async Task Release_grants_all_readers_at_the_front_of_the_queue()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult>[] readers =
         [
@@ -152,10 +159,10 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_waiter_of_another_instance_who_came_first_is_served_first()
+    public async Task Earlier_waiter_on_another_instance_is_served_first()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> first = two.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -166,15 +173,15 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         held = await Instances.GrantedAsync(first);
         Assert.False(second.IsCompleted);
-        // Through the instance of the second: it has seen the holder only as a waiter.
+        // Release through the second waiter's instance, which has seen this holder only as a waiter.
         await one.ReleaseAsync("report", held.LeaseId);
         await Instances.GrantedAsync(second);
     }
 
     [Fact]
-    public async Task What_is_to_happen_with_a_grant_a_renewal_or_a_release_happens_with_it_or_prevents_it()
+    public async Task Idempotency_record_is_written_together_with_its_grant_renewal_or_release()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("taken") }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Key = Key("waited") }, default);
         await _instances.QueueIsAsync("report", 2);
@@ -189,28 +196,28 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
             Assert.Contains(grant.LeaseId, await TextAsync(PathOf(key)));
         }
 
-        // The token is the transaction of what went with it.
+        // The fencing token is the zxid of the transaction that created the record.
         Assert.Equal(granted.FencingToken, (await _instances.Observer.ExistsAsync(PathOf("waited")))!.Value.CreatedZxid);
         Assert.NotNull(await _instances.Observer.ExistsAsync(PathOf("released")));
     }
 
     [Fact]
-    public async Task A_record_that_cannot_be_created_prevents_the_grant_the_renewal_and_the_end_that_it_travels_with()
+    public async Task Existing_idempotency_record_prevents_the_grant_renewal_or_release()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
         await instance.Locks.AcquireAsync("other", s_try with { Key = Key("used") }, default);
         LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
         Lease lease = Lease.Parse("/lockservice", held.LeaseId)!;
         LeaseRecord present = await instance.Direct.RecordAsync("report");
-        var records = new List<OutcomeRecord>();
+        var records = new List<IdempotencyRecord>();
 
         Assert.Null(
-            await new Renewal(instance.Held, lease, new RenewTerms(null, MayShorten: true), Used()).RunAsync(
-                instance.Lanes.NewDeadline(),
-                default
-            )
+            await instance
+                .Get<RenewalFactory>()
+                .Create(lease, new RenewTerms(null, MayShorten: true), Used())
+                .RunAsync(instance.Pipelines.NewDeadline(), default)
         );
-        await instance.Held.EndAsync(lease, present, new Ending(lease.Node), instance.Lanes.NewDeadline(), Used());
+        await instance.Get<LeaseTerminator>().EndAsync(lease, present, new Ending(lease.Node), instance.Pipelines.NewDeadline(), Used());
         Assert.Single(await _instances.ContendersAsync("report"));
         Assert.IsType<AcquireResult.Ended>(await AcquireAsync("free", s_wait));
         Assert.Empty(await _instances.ContendersAsync("free"));
@@ -219,28 +226,31 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await _instances.QueueIsAsync("report", 2);
         await _instances.Observer.CreateAsync(PathOf("late"));
         Assert.True(await instance.Locks.ReleaseAsync("report", held.LeaseId));
-        Assert.IsType<AcquireResult.Ended>(await Eventually.CompletesAsync("the waiter is answered", waiting));
+        Assert.IsType<AcquireResult.Ended>(await Eventually.CompletesAsync("the waiter completes", waiting));
 
         await _instances.QueueIsAsync("report", 0);
         Assert.All(records, record => Assert.False(record.IsDone));
 
         Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, string key = "used") =>
-            new Acquisition(
-                instance.Held,
-                new LeaseRequest(
-                    instance.Held,
-                    LeaseKind.Lock,
-                    [instance.Held.Of(LeaseKind.Lock)[name]],
-                    [LockMode.Exclusive],
-                    options,
-                    Used(key)
-                ),
-                TimeProvider.System.GetTimestamp()
-            ).RunAsync(default);
+            instance
+                .Get<AcquisitionFactory>()
+                .Create(
+                    new LeaseRequest(
+                        instance.Get<InstanceLifetime>(),
+                        instance.Get<TimeProvider>(),
+                        LeaseKind.Lock,
+                        [instance.Get<LeaseStore>().Of(LeaseKind.Lock)[name]],
+                        [LockMode.Exclusive],
+                        options,
+                        Used(key)
+                    ),
+                    TimeProvider.System.GetTimestamp()
+                )
+                .RunAsync(default);
 
-        OutcomeRecord Used(string key = "used")
+        IdempotencyRecord Used(string key = "used")
         {
-            records.Add(new OutcomeRecord("/lockservice/idempotency", Key(key)));
+            records.Add(new IdempotencyRecord("/lockservice/idempotency", Key(key), TimeSpan.FromMinutes(10)));
             return records[^1];
         }
     }

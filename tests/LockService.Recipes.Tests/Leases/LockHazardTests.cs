@@ -1,16 +1,21 @@
-using LockService.Recipes.Leases;
-using LockService.Recipes.Store;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Moments at which a lock could hang, answer wrongly, or end too early or too late: each is named after the symptom.</summary>
+/// <summary>Regression tests for moments at which a lock could hang, return a wrong result, or expire too early or too late.</summary>
 public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>Far less than the waiting times here, far more than an answer takes.</summary>
+    /// <summary>A timeout well below the waits in these tests, and well above the time of a response.</summary>
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(30);
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
@@ -32,7 +37,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Without_ZooKeeper_whoever_would_wait_in_the_queue_is_refused_as_soon_as_the_others(bool noticed) =>
+    public Task Waiting_acquire_during_an_outage_fails_at_the_store_deadline(bool noticed) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -54,7 +59,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public async Task S7_a_waiter_that_looks_again_while_ZooKeeper_is_away_is_let_go_when_the_instance_drains()
+    public async Task Draining_fails_a_waiter_that_is_retrying_a_read_during_an_outage()
     {
         Coordination instance = await StartBehindProxyAsync();
         await Instances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_try, default));
@@ -65,11 +70,11 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
 
         instance.Drain();
 
-        await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the waiter is let go", waiting, s_soon));
+        await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the waiter completes", waiting, s_soon));
     }
 
     [Fact]
-    public Task N9_a_waiter_whose_time_runs_out_while_ZooKeeper_is_slow_still_learns_that_the_lock_is_held() =>
+    public Task Waiter_that_times_out_while_ZooKeeper_is_slow_still_gets_a_held_result() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -80,7 +85,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             await Instances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(4) }, default);
             await site.Observer.QueueIsAsync("report", 2);
-            // Answered after the waiter's creation, so that the instance knows of that too.
+            // This read is queued behind the waiter's write, so the instance has received that reply too.
             await instance.Locks.GetAsync("report", default);
             TimeSpan stalled = site.Now;
             network.Stall(TimeSpan.FromSeconds(5));
@@ -93,14 +98,14 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     [Theory]
     [InlineData(RequestKind.Multi)]
     [InlineData(RequestKind.MultiRead)]
-    public async Task A_refusal_is_answered_whatever_answer_is_lost(RequestKind kind)
+    public async Task Rejection_is_returned_despite_a_lost_reply(RequestKind kind)
     {
         Coordination instance = await StartBehindProxyAsync();
         await Instances.GrantedAsync(_instances.Start().Locks.AcquireAsync("report", s_try, default));
         Task struck = _proxy.DropNextReply(kind);
 
         AcquireResult result = await Eventually.CompletesAsync(
-            "the caller is answered",
+            "the caller completes",
             instance.Locks.AcquireAsync("report", s_try, default),
             s_soon
         );
@@ -110,10 +115,10 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     }
 
     [Fact]
-    public Task A_lease_renewed_for_a_shorter_time_ends_after_that_time() =>
+    public Task Lease_renewed_with_a_shorter_ttl_expires_after_that_ttl() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant grant = await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromHours(1) }, default)
             );
@@ -126,7 +131,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task L6_a_silence_of_ZooKeeper_that_is_noticed_late_does_not_end_a_lease_that_could_not_be_renewed() =>
+    public Task Outage_that_is_detected_late_does_not_expire_a_lease_that_could_not_be_renewed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -149,18 +154,18 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public async Task What_is_never_done_ends_with_the_instance()
+    public async Task Cleanup_that_keeps_failing_stops_when_it_is_disposed()
     {
-        var calls = new GuaranteedCalls(TimeProvider.System);
-        calls.Run(() => throw new StoreUnavailableException("ZooKeeper is away."));
+        var calls = new BackgroundCleanups(() => false, TimeProvider.System, new RecordingLogger<BackgroundCleanups>());
+        calls.Run(() => throw new StoreUnavailableException("ZooKeeper is unavailable."));
 
         await calls.DisposeAsync();
 
-        await Eventually.TrueAsync("nobody tries any more", () => calls.Pending == 0, s_soon);
+        await Eventually.TrueAsync("the retries have stopped", () => calls.Pending == 0, s_soon);
     }
 
     [Fact]
-    public Task Z6_leases_that_are_due_while_ZooKeeper_is_away_are_not_examined_over_and_over() =>
+    public Task Overdue_leases_are_not_retried_in_a_loop_during_an_outage() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -168,22 +173,25 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 o => o with { StoreDeadline = TimeSpan.FromMilliseconds(100) },
                 network
             );
-            RecipeServices services = instance.Services;
-            await services.Sessions.ConnectedAsync(default);
+
+            await instance.Get<SessionKeeper>().ConnectedAsync(default);
             network.Refuse(TimeSpan.FromSeconds(5));
             network.Cut();
-            await Eventually.TrueAsync("the loss is noticed", () => services.Sessions.Current.Status.State != SessionState.Connected);
+            await Eventually.TrueAsync("the loss is noticed", () =>
+                instance.Get<SessionKeeper>().Current.Status.State != SessionState.Connected
+            );
             var logger = new RecordingLogger<LeaseObserver>();
             await using var leases = new LeaseObserver(
-                services.Sessions,
-                services.Store,
-                services.Time,
-                services.Options,
+                instance.Get<SessionKeeper>(),
+                instance.Get<StoreReader>(),
+                instance.Get<SharedClock>(),
+                instance.Get<InstanceCount>(),
+                new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreReader>(), instance.Get<CoordinationOptions>()),
                 site.Clock,
                 logger
             );
 
-            leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), instance.Held.Expiry);
+            leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), instance.Get<IExpiryHandler>());
             await site.PassAsync(TimeSpan.FromSeconds(4));
 
             Assert.Empty(logger.Lines);
@@ -192,7 +200,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     private async Task<Coordination> StartBehindProxyAsync()
     {
         Coordination instance = _instances.Start(_proxy.ConnectString);
-        // Its registration is over: the next request of a kind is the recipe's.
+        // Wait for the registration, so that the injected faults hit the recipe's requests.
         await Eventually.TrueAsync("the instance is registered", async () =>
             await _instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null
         );

@@ -1,17 +1,19 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Leases that cannot be renewed for ever, and leases that their holders ask for once more.</summary>
+/// <summary>Maximum hold times, and reacquiring a lease by its id.</summary>
 public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>What requests may take.</summary>
+    /// <summary>The tolerance for the duration of requests.</summary>
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(20);
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_limited = s_try with { Ttl = TimeSpan.FromSeconds(1), MaxHold = TimeSpan.FromSeconds(4) };
@@ -22,9 +24,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_lease_that_is_longer_than_it_may_be_held_is_shortened()
+    public async Task Ttl_is_capped_to_the_maximum_hold_time()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
 
         LockGrant grant = await Instances.GrantedAsync(
             locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
@@ -34,7 +36,8 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task A_lease_whose_versions_are_used_up_is_not_renewed_and_ends()
+    [Trait("Category", "Integration")]
+    public async Task Lease_at_the_highest_znode_version_cannot_be_renewed_and_expires()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
         LockGrant grant;
@@ -47,10 +50,10 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
             node = (await maker.Direct.GetDataAsync(path))!;
         }
 
-        await server.RestartWithVersionAsync(path, node.Data.ToArray(), int.MaxValue - 1);
+        await server.RestartWithVersionsAsync((path, node.Data.ToArray(), int.MaxValue - 1));
         await using TestInstance instance = await TestInstance.StartAsync(server, "");
 
-        // An answer that takes more than half of the lease is an unknown outcome. The node tells what has happened.
+        // A reply that takes more than half the TTL is reported as unknown, so check the znode for the real outcome.
         Assert.True(
             await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default))
                 is null
@@ -66,10 +69,10 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
-    public Task The_time_for_which_a_caller_has_waited_at_another_instance_is_not_time_that_it_has_held(int seconds) =>
+    public Task Time_spent_waiting_does_not_count_towards_the_maximum_hold_time(int seconds) =>
         Scenario.PlayAsync(async site =>
         {
-            (Locks locks, Locks other) = (site.Start().Locks, site.StartWithoutUpkeep().Locks);
+            (LockRecipe locks, LockRecipe other) = (site.Start().Locks, site.StartWithoutUpkeep().Locks);
             LockGrant first = await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default)
             );
@@ -92,16 +95,16 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public Task A_lease_that_is_renewed_all_the_time_ends_when_it_has_been_held_as_long_as_it_may(int instances) =>
+    public Task Continuously_renewed_lease_ends_at_its_maximum_hold_time(int instances) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
+            LockRecipe[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
             LockGrant? grant = await Instances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
             string leaseId = grant.LeaseId;
             TimeSpan begin = site.Now;
             for (int i = 1; grant is not null; i++)
             {
-                // An instance that sees the lease for the first time may take it for younger by the time since the last renewal.
+                // An instance that sees the lease for the first time may underestimate its age by the time since the last renewal.
                 Assert.True(
                     site.Now - begin + grant.Ttl <= s_limited.MaxHold + s_pause + s_moment,
                     $"after {site.Now - begin} it lasts {grant.Ttl}"
@@ -111,16 +114,16 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
             }
 
             await site.Observer.QueueIsAsync("report", 0);
-            // What the younger one has promised stays: less than a lease more.
+            // A TTL that such an instance has promised is honoured, so the lease can last up to one TTL longer.
             TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
             Assert.InRange(site.Now - begin, s_limited.MaxHold!.Value, most);
         });
 
     [Fact]
-    public Task An_instance_that_never_saw_a_lease_goes_by_the_age_that_the_last_renewal_wrote() =>
+    public Task New_instance_uses_the_lease_age_stored_by_the_last_renewal() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start().Locks;
+            LockRecipe one = site.Start().Locks;
             LockGrant grant = await Instances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(3) }, default)
             );
@@ -134,10 +137,10 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public Task What_an_instance_promised_that_took_the_lease_for_younger_is_not_shortened() =>
+    public Task Ttl_promised_by_an_instance_that_underestimated_the_age_is_not_shortened() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start().Locks;
+            LockRecipe one = site.Start().Locks;
             LockGrant grant = await Instances.GrantedAsync(
                 one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(4) }, default)
             );
@@ -154,10 +157,10 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Repetitions_under_a_key_do_not_make_a_lease_last_longer_than_it_may(bool ofRenewal) =>
+    public Task Retries_cannot_extend_a_lease_beyond_its_maximum_hold_time(bool ofRenewal) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = IdempotentRequestsTests.Request("a") };
             LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", options, default));
             TimeSpan begin = site.Now;
@@ -186,10 +189,10 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public async Task A_holder_that_names_its_lease_gets_it_back_and_one_release_ends_it()
+    public async Task Reacquire_returns_the_same_lease_and_one_release_ends_it()
     {
-        Locks locks = _instances.Start().Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2) }, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("report", 2);
@@ -200,16 +203,16 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
 
         Assert.Equal((held.LeaseId, held.FencingToken, "me", s_try.Ttl), (again.LeaseId, again.FencingToken, again.Owner, again.Ttl));
         Assert.Equal(2, (await _instances.ContendersAsync("report")).Count);
-        Assert.True((await RecordAsync()).Lease >= TimeSpan.FromMinutes(2), "whoever took the lock first counts on his lease");
+        Assert.True((await RecordAsync()).Lease >= TimeSpan.FromMinutes(2), "the original TTL must not be shortened");
         Assert.Equal(held.Ttl, (await locks.RenewAsync("report", held.LeaseId, null, default))!.Ttl);
         Assert.True(await other.ReleaseAsync("report", again.LeaseId));
         await Instances.GrantedAsync(waiting);
     }
 
     [Fact]
-    public async Task A_lease_that_is_named_may_become_longer()
+    public async Task Reacquire_can_extend_the_ttl()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(5) }, default));
 
         LockGrant again = await Instances.GrantedAsync(
@@ -221,9 +224,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task A_lease_that_has_ended_or_is_another_locks_or_of_another_mode_takes_nothing()
+    public async Task Reacquire_with_an_ended_foreign_or_wrong_mode_lease_acquires_nothing()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant ended = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         await locks.ReleaseAsync("report", ended.LeaseId);
         LockGrant other = await Instances.GrantedAsync(locks.AcquireAsync("other", s_try with { Mode = LockMode.Shared }, default));
@@ -242,7 +245,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_lease_that_is_named_is_renewed_once_when_the_answer_is_lost(bool keyed)
+    public async Task Reacquire_with_a_lost_reply_renews_once(bool keyed)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
         LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
@@ -261,7 +264,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.Equal(keyed, repeated.Replayed);
     }
 
-    /// <summary>Of the last moments of a lease the answer may come too late to be of use.</summary>
+    /// <summary>
+    /// Treats an unknown outcome as a lost lease. Near the maximum hold time, a reply can take more than half of the remaining TTL.
+    /// </summary>
     private static async Task<LockGrant?> LateIsNoneAsync(Func<Task<LockGrant?>> call)
     {
         try

@@ -1,10 +1,11 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Engine;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>One lock that callers of several instances want all the time, in virtual time.</summary>
+/// <summary>Fairness between instances on a lock that is in constant use, in virtual time.</summary>
 public sealed class LockTurnTests
 {
     private const int LatencyMs = 5;
@@ -12,7 +13,7 @@ public sealed class LockTurnTests
     private static readonly AcquireOptions s_briefly = new() { Owner = "other", Wait = TimeSpan.FromSeconds(5) };
 
     [Fact]
-    public Task An_instance_that_hands_over_without_a_break_lets_another_one_in_and_goes_on_as_soon_as_that_has_written() =>
+    public Task Busy_instance_yields_to_another_instance_and_resumes_as_soon_as_that_has_written() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, LatencyMs);
@@ -38,7 +39,7 @@ public sealed class LockTurnTests
             isOver = true;
             await busy;
 
-            // The other one reads and writes; this one hears of that, reads and writes. A pause of its whole length would be ten round trips.
+            // The gap covers a read and a write by each instance, and the notification. A full pause would take ten round trips.
             Assert.InRange(grants.Zip(grants.Skip(1), (one, next) => (next - one).TotalMilliseconds).Max(), 0, 7 * 2 * LatencyMs);
 
             async Task CycleAsync(Coordination instance)
@@ -53,7 +54,7 @@ public sealed class LockTurnTests
     [InlineData(1, 5)]
     [InlineData(1, 25)]
     [InlineData(4, 5)]
-    public Task Instances_that_are_farther_from_ZooKeeper_have_their_turns(int count, int latencyMs) =>
+    public Task Instances_with_a_higher_latency_to_ZooKeeper_are_not_starved(int count, int latencyMs) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination near, Coordination[] far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(count, latencyMs));
@@ -68,7 +69,7 @@ public sealed class LockTurnTests
         });
 
     [Fact]
-    public Task Several_locks_are_granted_although_another_instance_hands_one_of_them_over_without_a_break() =>
+    public Task Multilock_acquire_is_not_starved_by_continuous_handovers_on_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination near, Coordination far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(1, LatencyMs)[0]);
@@ -81,7 +82,7 @@ public sealed class LockTurnTests
         });
 
     [Fact]
-    public Task Several_locks_are_released_although_callers_of_another_instance_share_one_of_them_without_a_break() =>
+    public Task Multilock_release_is_not_starved_by_continuous_readers_on_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, LatencyMs);
@@ -93,7 +94,7 @@ public sealed class LockTurnTests
         });
 
     [Fact]
-    public Task A_transaction_releases_a_lock_that_callers_of_another_instance_share_without_a_break() =>
+    public Task Release_in_a_transaction_is_not_starved_by_continuous_readers_on_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, LatencyMs);
@@ -109,14 +110,14 @@ public sealed class LockTurnTests
         });
 
     [Fact]
-    public Task A_second_request_for_a_turn_does_not_end_a_pause_that_has_begun() =>
+    public Task Second_turn_request_does_not_shorten_a_running_pause() =>
         Scenario.PlayAsync(async site =>
         {
-            var turns = new TurnTaking(() => 2, site.Clock);
+            var turns = TurnTaking.OnRequest(site.Clock);
             TimeSpan began = site.Now;
-            turns.Hear(TimeSpan.FromMilliseconds(250));
-            ValueTask<bool> givingWay = turns.GiveWayIfAskedAsync();
-            turns.Hear(TimeSpan.FromMilliseconds(10));
+            turns.OnTurnRequested(TimeSpan.FromMilliseconds(250));
+            ValueTask<bool> givingWay = turns.YieldAsync();
+            turns.OnTurnRequested(TimeSpan.FromMilliseconds(10));
 
             Assert.True(await givingWay);
             Assert.Equal(250, (site.Now - began).TotalMilliseconds, tolerance: 1);
@@ -124,7 +125,7 @@ public sealed class LockTurnTests
 
     private static LockMember[] Both(LockMode mode) => [new("a", mode), new("b", mode)];
 
-    /// <summary>Does something while eight callers of an instance take the lock and give it back without a break.</summary>
+    /// <summary>Runs an action while eight clients of one instance acquire and release the lock continuously.</summary>
     private static async Task WhileBusyAsync(VirtualSite site, Coordination instance, AcquireOptions options, Func<Task> act)
     {
         await site.PassAsync(TimeSpan.FromSeconds(1));

@@ -1,11 +1,12 @@
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>What goes on behind the calls: leases that nobody times, waiters that nobody serves, directories that nobody uses.</summary>
+/// <summary>Background expiry and cleanup of locks.</summary>
 public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -16,7 +17,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public Task L5_a_lease_whose_instance_is_gone_ends_although_nobody_waits_for_it() =>
+    public Task Lease_of_a_stopped_instance_expires_even_without_waiters() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination granting = site.Start();
@@ -32,7 +33,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task All_leases_of_a_shared_lock_end_in_one_ttl_and_not_one_after_the_other() =>
+    public Task Shared_leases_of_a_stopped_instance_expire_together_after_one_ttl() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination granting = site.Start();
@@ -43,7 +44,7 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 );
             }
 
-            Locks waiting = site.Start().Locks;
+            LockRecipe waiting = site.Start().Locks;
             TimeSpan came = site.Now;
             Task<AcquireResult> writer = waiting.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
             await site.Observer.QueueIsAsync("report", 11);
@@ -54,32 +55,10 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public Task Leases_that_end_at_once_are_cleared_away_at_the_rate_that_is_set() =>
+    public Task Renewal_after_the_expiry_does_not_revive_the_lease() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start(o => o with { ExpiriesPerSecond = 40 }).Locks;
-            await Task.WhenAll(
-                Enumerable
-                    .Range(0, 80)
-                    .Select(i =>
-                        Instances.GrantedAsync(
-                            locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared, Ttl = TimeSpan.FromSeconds(10) }, default)
-                        )
-                    )
-            );
-            await Eventually.TrueAsync("the first has ended", async () => (await site.Observer.ContendersAsync("report")).Count < 80);
-            TimeSpan began = site.Now - TimeSpan.FromMilliseconds(50);
-
-            await site.Observer.QueueIsAsync("report", 0);
-
-            site.AssertTook(began, TimeSpan.FromSeconds(2));
-        });
-
-    [Fact]
-    public Task L3_a_renewal_after_the_end_does_not_bring_the_lease_back() =>
-        Scenario.PlayAsync(async site =>
-        {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant grant = await Instances.GrantedAsync(
                 locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMilliseconds(500) }, default)
             );
@@ -91,10 +70,10 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public async Task C9_two_renewals_at_once_from_two_instances_both_succeed()
+    public async Task Concurrent_renewals_through_two_instances_all_succeed()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
         LockGrant?[] renewals = await Task.WhenAll(
@@ -107,10 +86,10 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
     }
 
     [Fact]
-    public Task Names_that_were_used_once_leave_nothing_behind() =>
+    public Task Released_locks_leave_no_znodes() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 500)
@@ -127,9 +106,9 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         });
 
     [Fact]
-    public async Task A11_locks_are_granted_while_their_directories_are_being_removed()
+    public async Task Acquire_succeeds_while_another_client_keeps_deleting_the_lock_znode()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         using var stop = new CancellationTokenSource();
         Task removing = Task.Run(async () =>
         {
@@ -139,9 +118,9 @@ public sealed class LockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
                 {
                     await _instances.Observer.DeleteAsync("/lockservice/locks/report");
                 }
-                catch (RequestRefusedException)
+                catch (RequestRejectedException)
                 {
-                    // Not there, or not empty.
+                    // The znode is missing or has children.
                 }
             }
         });

@@ -1,14 +1,17 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Locks that nobody else gets for a while, although their holder has released them: what they protect is to be done once.</summary>
+/// <summary>Minimum hold times, which keep a lock unavailable for a while after its grant even if it is released.</summary>
 public sealed class MinHoldTests
 {
-    /// <summary>By how much the times of two instances may differ after faults, and what a restart takes.</summary>
+    /// <summary>The tolerance, which covers the lag of the shared clock after faults and the time of a restart.</summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_hold = TimeSpan.FromMinutes(5);
@@ -22,11 +25,11 @@ public sealed class MinHoldTests
     };
 
     [Fact]
-    public Task A_released_lock_is_closed_until_its_minimum_hold_is_over_since_the_grant_and_opens_to_who_waits() =>
+    public Task Released_lock_stays_unavailable_until_the_minimum_hold_ends_and_then_goes_to_the_waiter() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
-            Locks other = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             TimeSpan begin = site.Now;
             LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default));
             await site.PassAsync(s_hold - s_rest);
@@ -45,7 +48,7 @@ public sealed class MinHoldTests
         });
 
     [Fact]
-    public Task It_goes_on_while_all_instances_restart_and_begins_no_new() =>
+    public Task Minimum_hold_is_not_restarted_when_all_instances_restart() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination before = site.Start();
@@ -55,7 +58,7 @@ public sealed class MinHoldTests
             await site.PassAsync(s_hold - s_rest);
             await before.DisposeAsync();
 
-            Locks after = site.Start().Locks;
+            LockRecipe after = site.Start().Locks;
             await Instances.GrantedAsync(after.AcquireAsync("report", s_wait, default));
 
             Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
@@ -64,12 +67,12 @@ public sealed class MinHoldTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task It_goes_on_while_one_instance_after_the_other_crashes(bool isAskedFor) =>
+    public Task Minimum_hold_ends_on_time_despite_repeated_crashes(bool isAskedFor) =>
         Scenario.PlayAsync(async site =>
         {
             const int Crashes = 9;
             VirtualNetwork network = site.NewNetwork();
-            Locks locks = site.Start(network: network).Locks;
+            LockRecipe locks = site.Start(network: network).Locks;
             TimeSpan begin = site.Now;
             await locks.ReleaseAsync("report", (await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default))).LeaseId);
             for (int i = 0; i < Crashes; i++)
@@ -80,22 +83,22 @@ public sealed class MinHoldTests
                 locks = site.Start(network: network).Locks;
                 if (isAskedFor)
                 {
-                    // Before the new instance knows the shared time.
+                    // This request arrives before the new instance has synchronized its shared clock.
                     Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default));
                 }
             }
 
             Assert.IsType<AcquireResult.Granted>(await locks.AcquireAsync("report", s_wait, default));
 
-            Assert.InRange(site.Now - begin, s_hold, s_hold + (Crashes * SharedClock.MostApart));
+            Assert.InRange(site.Now - begin, s_hold, s_hold + (Crashes * SharedClock.MaxLead));
         });
 
     [Fact]
-    public Task It_goes_on_while_ZooKeeper_is_away() =>
+    public Task Minimum_hold_keeps_running_during_an_outage() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Locks locks = site.Start(network: network).Locks;
+            LockRecipe locks = site.Start(network: network).Locks;
             TimeSpan begin = site.Now;
             LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default));
             await locks.ReleaseAsync("report", first.LeaseId);
@@ -110,16 +113,16 @@ public sealed class MinHoldTests
         });
 
     [Fact]
-    public Task It_goes_on_while_ZooKeeper_is_away_from_the_instance_that_has_taken_over_after_a_crash() =>
+    public Task Minimum_hold_keeps_running_during_an_outage_of_the_instance_that_took_over() =>
         Scenario.PlayAsync(async site =>
         {
             (VirtualNetwork crashing, VirtualNetwork network) = (site.NewNetwork(), site.NewNetwork());
-            Locks before = site.Start(network: crashing).Locks;
+            LockRecipe before = site.Start(network: crashing).Locks;
             TimeSpan begin = site.Now;
             await before.ReleaseAsync("report", (await Instances.GrantedAsync(before.AcquireAsync("report", s_once, default))).LeaseId);
             await site.PassAsync(TimeSpan.FromSeconds(110));
             Crash(crashing);
-            Locks after = site.Start(network: network).Locks;
+            LockRecipe after = site.Start(network: network).Locks;
             await site.PassAsync(TimeSpan.FromMinutes(1));
 
             network.Refuse(TimeSpan.FromSeconds(100));
@@ -133,11 +136,11 @@ public sealed class MinHoldTests
     [Theory]
     [InlineData("looks")]
     [InlineData("releases")]
-    public Task An_instance_opens_it_in_time_although_it_does_not_know_the_shared_time_yet_when_it(string meets) =>
+    public Task Minimum_hold_ends_on_time_when_first_seen_by_an_unsynchronized_instance(string meets) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork crashing = site.NewNetwork();
-            Locks before = site.Start(network: crashing).Locks;
+            LockRecipe before = site.Start(network: crashing).Locks;
             await site.PassAsync(TimeSpan.FromSeconds(1));
             await Instances.GrantedAsync(before.AcquireAsync("starts-the-clock", s_once, default));
             await site.PassAsync(TimeSpan.FromSeconds(1));
@@ -150,18 +153,18 @@ public sealed class MinHoldTests
             await using Coordination after = site.StartWithoutUpkeep();
             Assert.True(meets != "releases" || await after.Locks.ReleaseAsync("report", first.LeaseId));
             Assert.NotNull((await after.Locks.GetAsync("report", default)).Closed);
-            after.Services.Time.Start(() => true);
+            after.Get<SharedClock>().Start(() => true);
             await Instances.GrantedAsync(after.Locks.AcquireAsync("report", s_wait, default));
 
             Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
         });
 
     [Fact]
-    public Task A_waiter_is_granted_a_minimum_hold_by_whoever_releases_the_lock() =>
+    public Task Minimum_hold_applies_to_a_grant_written_by_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks releasing = site.Start().Locks;
-            Locks waiting = site.Start().Locks;
+            LockRecipe releasing = site.Start().Locks;
+            LockRecipe waiting = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(releasing.AcquireAsync("report", s_try, default));
             Task<AcquireResult> second = waiting.AcquireAsync("report", s_once with { Wait = TimeSpan.FromMinutes(10) }, default);
             await site.PassAsync(TimeSpan.FromSeconds(5));
@@ -178,12 +181,12 @@ public sealed class MinHoldTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task It_begins_with_the_grant_although_the_instance_that_grants_it_was_cut_off_until_then(bool allCrash) =>
+    public Task Minimum_hold_starts_at_the_grant_even_if_the_granting_instance_was_partitioned(bool allCrash) =>
         Scenario.PlayAsync(async site =>
         {
             (VirtualNetwork network, VirtualNetwork other) = (site.NewNetwork(), site.NewNetwork());
-            Locks releasing = site.Start(network: network).Locks;
-            Locks waiting = site.Start(network: other).Locks;
+            LockRecipe releasing = site.Start(network: network).Locks;
+            LockRecipe waiting = site.Start(network: other).Locks;
             LockGrant held = await Instances.GrantedAsync(
                 releasing.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromHours(1) }, default)
             );
@@ -200,7 +203,7 @@ public sealed class MinHoldTests
                 }
                 catch (CoordinationException)
                 {
-                    // It is still cut off.
+                    // The instance is still partitioned.
                 }
             }
 
@@ -225,10 +228,10 @@ public sealed class MinHoldTests
     [InlineData("force-released later")]
     [InlineData("expired")]
     [InlineData("held for longer")]
-    public Task The_lock_opens_if_it_is(string how) =>
+    public Task Minimum_hold_does_not_apply_after_a_reopen_force_release_expiry_or_longer_hold(string how) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default));
             switch (how)
             {
@@ -257,7 +260,7 @@ public sealed class MinHoldTests
         });
 
     [Fact]
-    public Task It_holds_for_releases_in_transactions_and_in_batches_and_for_locks_that_were_converted() =>
+    public Task Minimum_hold_applies_to_releases_in_transactions_and_batches_and_after_a_conversion() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination service = site.Start();
@@ -284,11 +287,11 @@ public sealed class MinHoldTests
     [InlineData(nameof(VirtualNetwork.DropNextReply))]
     [InlineData(nameof(VirtualNetwork.CutBeforeForwarding))]
     [InlineData(nameof(VirtualNetwork.ResetInMidReply))]
-    public Task The_lock_is_closed_once_when_the_answer_to_its_release_is_lost(string fault) =>
+    public Task Release_with_a_lost_reply_starts_the_minimum_hold_once(string fault) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Locks locks = site.Start(network: network).Locks;
+            LockRecipe locks = site.Start(network: network).Locks;
             TimeSpan begin = site.Now;
             LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default));
             network.Strike(fault, RequestKind.Multi);
@@ -303,17 +306,17 @@ public sealed class MinHoldTests
         });
 
     [Fact]
-    public Task A_lock_without_a_minimum_hold_needs_no_shared_time() =>
+    public Task Lock_without_a_minimum_hold_does_not_start_the_shared_clock() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
 
             await locks.ReleaseAsync("report", (await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default))).LeaseId);
 
             Assert.Null(await site.Observer.ExistsAsync("/lockservice/clock"));
         });
 
-    /// <summary>The instance is never heard of again.</summary>
+    /// <summary>Simulates a crash by cutting the instance off permanently.</summary>
     private static void Crash(VirtualNetwork network)
     {
         network.Refuse(TimeSpan.FromDays(1));

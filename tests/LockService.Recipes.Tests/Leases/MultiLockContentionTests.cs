@@ -1,10 +1,14 @@
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Locks;
 using LockService.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Many callers on overlapping sets of locks, through several instances: all come through, and nobody shares what is not to be shared.</summary>
+/// <summary>
+/// Many clients contend for overlapping sets of locks through several instances. All must finish, and mutual exclusion must hold.
+/// </summary>
 public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOutputHelper output)
     : IClassFixture<ZooKeeperFixture>,
         IAsyncLifetime
@@ -23,7 +27,7 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Callers_that_name_locks_in_any_order_come_through_and_exclude_each_other_and_those_of_single_locks()
+    public async Task Locks_requested_in_any_order_cause_no_deadlock_and_exclude_single_lock_holders()
     {
         const int clients = 24;
         const int cycles = 12;
@@ -50,14 +54,14 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
                     }
                 })
         );
-        await Eventually.CompletesAsync("all come through", all, s_all);
+        await Eventually.CompletesAsync("all clients finish", all, s_all);
 
         Assert.True(_witnesses.Sum(witness => witness.Entered) >= clients * cycles);
         await NothingIsLeftAsync();
     }
 
     [Fact]
-    public async Task Readers_and_writers_of_several_locks_never_hold_one_together()
+    public async Task Multilock_readers_and_writers_never_hold_a_lock_together()
     {
         const int clients = 24;
         Coordination[] instances = [_instances.Start(), _instances.Start()];
@@ -82,7 +86,7 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
                                 .Take(random.Next(1, Names))
                                 .Select(name => new LockMember($"{name}", random.Next(3) == 0 ? LockMode.Exclusive : LockMode.Shared)),
                         ];
-                        MultiLocks mine = instances[client % instances.Length].MultiLocks;
+                        MultiLockRecipe mine = instances[client % instances.Length].MultiLocks;
                         LockGrant grant = await MultiLockTests.GrantedAsync(mine.AcquireAsync(locks, Waiting(client), default));
                         lock (gate)
                         {
@@ -118,13 +122,13 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
                     }
                 })
         );
-        await Eventually.CompletesAsync("all come through", all, s_all);
+        await Eventually.CompletesAsync("all clients finish", all, s_all);
 
         await NothingIsLeftAsync();
     }
 
     [Fact]
-    public async Task Callers_that_do_not_wait_get_all_or_nothing()
+    public async Task Try_without_waiting_acquires_all_locks_or_none()
     {
         Coordination[] instances = [_instances.Start(), _instances.Start()];
         int granted = 0;
@@ -138,7 +142,7 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
                     while (Volatile.Read(ref granted) < 100)
                     {
                         int[] names = [.. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(random.Next(1, 4))];
-                        MultiLocks mine = instances[client % 2].MultiLocks;
+                        MultiLockRecipe mine = instances[client % 2].MultiLocks;
                         AcquireResult result = await mine.AcquireAsync(
                             Exclusive(names),
                             Waiting(client) with
@@ -157,7 +161,7 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
                     }
                 })
         );
-        await Eventually.CompletesAsync("all come through", all, s_all);
+        await Eventually.CompletesAsync("all clients finish", all, s_all);
 
         await NothingIsLeftAsync();
     }

@@ -1,27 +1,29 @@
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Every step of a lease on several locks with its answer lost, or cut off before it was sent: the effect is there exactly once.</summary>
+/// <summary>Each step of the multi-lock recipe takes effect exactly once when its request or reply is lost.</summary>
 public sealed class MultiLockFaultTests
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
-    /// <summary>Enough for all that an instance does at once.</summary>
+    /// <summary>Long enough for an instance to finish all work that needs no timer.</summary>
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Answers are away for so long.</summary>
+    /// <summary>How long replies are stalled.</summary>
     private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(1);
 
     public static TheoryData<string, RequestKind> Faults(params RequestKind[] kinds) => LockFaultTests.Faults(kinds);
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Free_locks_are_granted_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Free_locks_are_granted_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -37,12 +39,12 @@ public sealed class MultiLockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Waiters_enter_the_queues_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Waiter_joins_each_queue_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
             network.Strike(fault, kind);
             Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
@@ -59,12 +61,12 @@ public sealed class MultiLockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Waiters_are_promoted_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Waiter_is_granted_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
             Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
             await site.PassAsync(s_moment);
@@ -80,7 +82,7 @@ public sealed class MultiLockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task A_renewal_bumps_the_version_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Renewal_is_written_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -96,7 +98,7 @@ public sealed class MultiLockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
-    public Task A_release_is_acknowledged_and_done_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    public Task Release_reports_success_and_is_applied_once_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -113,8 +115,8 @@ public sealed class MultiLockFaultTests
         });
 
     [Theory]
-    [MemberData(nameof(Faults), new object[] { new[] { RequestKind.GetData, RequestKind.Multi } })]
-    public Task A_lease_ends_on_all_locks_whatever_answer_is_lost(string fault, RequestKind kind) =>
+    [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
+    public Task Expiry_frees_all_locks_despite_a_lost_request_or_reply(string fault, RequestKind kind) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -131,7 +133,7 @@ public sealed class MultiLockFaultTests
         });
 
     [Fact]
-    public Task A_waiter_whose_session_expires_is_refused_and_never_granted() =>
+    public Task Waiter_removed_after_its_session_expired_fails_and_is_never_granted() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -139,7 +141,7 @@ public sealed class MultiLockFaultTests
                 o => o with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
             Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
             await site.Observer.QueueIsAsync("b", 2);
@@ -155,7 +157,7 @@ public sealed class MultiLockFaultTests
         });
 
     [Fact]
-    public Task Waiters_whose_creation_was_not_answered_before_their_caller_left_are_removed() =>
+    public Task Waiter_cancelled_before_the_reply_to_its_queueing_write_is_removed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -176,15 +178,15 @@ public sealed class MultiLockFaultTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_grant_that_was_not_answered_before_its_caller_left_is_given_back_on_all_locks(bool waited) =>
+    public Task Grant_to_a_request_cancelled_before_the_reply_is_released_on_all_locks(bool waited) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             LockGrant? held = waited ? await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default)) : null;
             using var hangUp = new CancellationTokenSource();
-            // The nodes above are there: the next grant is not refused for want of them.
+            // Create the parent znodes first, so that the next write is the grant.
             await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
             Task<AcquireResult> acquiring;
             if (held is not null)
@@ -213,11 +215,11 @@ public sealed class MultiLockFaultTests
         });
 
     [Fact]
-    public Task A_grant_that_came_late_is_renewed_before_its_caller_is_told() =>
+    public Task Grant_whose_reply_was_delayed_is_renewed_before_it_is_returned() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            // Without upkeep the next transaction is the grant.
+            // Without background tasks, the next transaction is the grant.
             await using Coordination instance = site.StartWithoutUpkeep(network: network);
             var ttl = TimeSpan.FromSeconds(2);
             await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
@@ -234,7 +236,7 @@ public sealed class MultiLockFaultTests
         });
 
     [Fact]
-    public Task Without_ZooKeeper_a_call_is_refused_as_unavailable_within_the_deadline_and_does_nothing() =>
+    public Task Calls_during_an_outage_fail_at_the_deadline_and_change_nothing() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -265,7 +267,7 @@ public sealed class MultiLockFaultTests
         });
 
     [Fact]
-    public Task Who_is_granted_a_lock_by_a_release_that_is_answered_too_late_hears_of_it() =>
+    public Task Waiter_receives_a_grant_from_a_release_that_timed_out_but_committed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();

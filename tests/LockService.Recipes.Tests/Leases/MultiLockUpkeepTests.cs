@@ -1,10 +1,13 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>What becomes of a lease on several locks when those who know of it are gone, or nodes of it are.</summary>
+/// <summary>Multi-lock leases whose instance has stopped, or whose znodes were deleted directly in ZooKeeper.</summary>
 public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -16,7 +19,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public Task A_lease_whose_instance_is_gone_can_be_renewed_and_ends_on_all_locks_in_its_time() =>
+    public Task Lease_of_a_stopped_instance_can_be_renewed_and_expires_on_all_locks() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination granting = site.Start();
@@ -36,7 +39,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public Task A_lease_that_only_a_waiter_for_one_of_its_other_locks_has_seen_ends() =>
+    public Task Lease_seen_only_by_a_waiter_for_its_second_lock_expires() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination granting = site.Start();
@@ -56,7 +59,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public Task A_lease_ends_in_its_time_although_only_a_waiter_that_waits_for_another_lock_first_has_seen_it() =>
+    public Task Lease_seen_only_by_a_multilock_waiter_blocked_on_another_lock_expires_on_time() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination waiting = site.StartWithoutUpkeep();
@@ -76,7 +79,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public Task Places_of_an_instance_that_is_gone_do_not_block_any_of_the_locks() =>
+    public Task Waiters_of_a_dead_instance_block_none_of_their_locks() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -89,7 +92,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
             Task<AcquireResult> next = staying.MultiLocks.AcquireAsync(Locks("b", "a"), s_wait, default);
             await site.Observer.QueueIsAsync("b", 2);
 
-            // As if the process had been killed: nothing of it reaches ZooKeeper any more.
+            // Simulate a killed process: nothing more reaches ZooKeeper.
             network.Refuse(timeout * 2);
             network.Cut();
             await staying.Locks.ReleaseAsync("a", held.LeaseId);
@@ -103,10 +106,10 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_holder_whose_lease_was_removed_past_the_service_is_removed_as_soon_as_it_is_seen(bool byWaiter)
+    public async Task Holder_whose_lease_znode_was_deleted_directly_is_removed_when_it_is_next_read(bool byWaiter)
     {
         Coordination granting = _instances.Start();
-        // It does not sweep, and so sees the holder for the first time when the lease is gone already.
+        // This instance runs no sweeps, so it first sees the holder after the lease's znode is gone.
         await using TestInstance other = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
         await GrantedAsync(granting.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
         await _instances.Observer.DeleteAsync($"/lockservice/locks/a/{Assert.Single(await _instances.ContendersAsync("a"))}");
@@ -126,7 +129,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData("expiry")]
     [InlineData("release")]
     [InlineData("release elsewhere")]
-    public Task A_lease_of_which_a_holder_was_removed_past_the_service_ends_all_the_same(string end) =>
+    public Task Lease_ends_although_its_znode_in_one_lock_was_deleted_directly(string end) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -148,7 +151,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData("a", 0)]
     [InlineData("b", 0)]
     [InlineData("b", 60)]
-    public async Task Breaking_one_lock_ends_the_lease_on_all_and_closes_them_if_that_was_asked_for(string broken, int delay)
+    public async Task Force_release_of_one_lock_revokes_the_lease_and_starts_the_lock_delay_on_all(string broken, int delay)
     {
         Coordination granting = _instances.Start();
         Coordination breaking = _instances.Start();
@@ -168,7 +171,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public Task A_lease_that_ran_out_closes_all_its_locks_for_the_time_that_was_asked_for() =>
+    public Task Expiry_starts_the_lock_delay_on_all_locks() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -189,7 +192,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public async Task A_lease_of_which_a_holder_was_removed_past_the_service_can_be_broken()
+    public async Task Force_release_works_although_the_lease_znode_in_one_lock_was_deleted_directly()
     {
         Coordination instance = _instances.Start();
         await GrantedAsync(
@@ -206,10 +209,10 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public Task Locks_that_were_used_once_leave_nothing_behind() =>
+    public Task Released_locks_leave_no_znodes() =>
         Scenario.PlayAsync(async site =>
         {
-            MultiLocks locks = site.Start().MultiLocks;
+            MultiLockRecipe locks = site.Start().MultiLocks;
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 50)

@@ -1,21 +1,24 @@
+using LockService.Recipes.Elections;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Semaphores;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Waiters of different priorities at several instances; the order itself is tested with the queue.</summary>
+/// <summary>Priorities across instances. The ordering logic itself is tested in <see cref="LeaseQueueTests"/>.</summary>
 public sealed class PriorityTests
 {
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Who waits, in the order in which they come, each at another instance, with its priority.</summary>
+    /// <summary>The waiters in arrival order, with their priorities. They alternate between the instances.</summary>
     private static readonly (string Name, int Priority)[] s_callers = [("a", 0), ("b", 3), ("c", 0), ("d", 9), ("e", 3)];
 
     [Theory]
     [InlineData("lock")]
     [InlineData("semaphore")]
     [InlineData("election")]
-    public Task The_highest_is_served_first_and_within_each_priority_who_came_first(string kind) =>
+    public Task Waiters_are_served_by_priority_and_then_in_arrival_order(string kind) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = [site.Start(), site.Start()];
@@ -44,7 +47,7 @@ public sealed class PriorityTests
         });
 
     [Fact]
-    public Task Who_waits_for_several_locks_comes_through_although_others_with_a_higher_priority_come_all_the_time() =>
+    public Task Multilock_waiter_is_not_starved_by_a_stream_of_higher_priorities() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = [site.Start(), site.Start()];
@@ -57,7 +60,7 @@ public sealed class PriorityTests
                     .Range(0, 12)
                     .Select(async number =>
                     {
-                        Locks locks = instances[number % 2].Locks;
+                        LockRecipe locks = instances[number % 2].Locks;
                         while (!isOver)
                         {
                             string name = names[number % 3];
@@ -95,12 +98,12 @@ public sealed class PriorityTests
             isOver = true;
             await Task.WhenAll(busy);
 
-            // Each of the four is overtaken nine times at each lock, and some more go before it is its turn at all of them.
+            // Each of the four requests can be overtaken nine times at each of three locks, plus a few grants until all three are reserved.
             Assert.InRange(needed, 4, 4 * 3 * 12);
         });
 
     [Fact]
-    public Task Several_locks_at_once_have_no_priority() =>
+    public Task Multilock_request_with_a_priority_is_rejected() =>
         Scenario.PlayAsync(async site =>
             await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
                 site.Start().MultiLocks.AcquireAsync([new LockMember("x", LockMode.Exclusive)], For("a", 1), default)
@@ -115,7 +118,7 @@ public sealed class PriorityTests
             Wait = TimeSpan.FromMinutes(1),
         };
 
-    /// <returns>Gives it back.</returns>
+    /// <returns>A function that releases the lease.</returns>
     private static async Task<Func<Task>> HoldAsync(Coordination instance, string kind, string name, int priority)
     {
         AcquireOptions options = For(name, priority);

@@ -1,11 +1,13 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Tests.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Callers with a key whose connections break, and who ask again, at an awkward moment.</summary>
+/// <summary>Waiters with an idempotency key whose connections drop, and whose retries race with a grant or a shutdown.</summary>
 public sealed class RepeatedWaiterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -17,7 +19,7 @@ public sealed class RepeatedWaiterTests
     };
 
     [Fact]
-    public Task A_grant_that_crosses_the_end_of_the_connection_lasts_one_lease() =>
+    public Task Grant_that_races_with_a_disconnect_blocks_the_lock_for_only_one_ttl() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination near, Coordination far) = (site.Start(), site.StartDistant(1, latencyMs: 20)[0]);
@@ -40,7 +42,7 @@ public sealed class RepeatedWaiterTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_repetition_that_travels_with_the_grant_to_the_first_request_is_told_of_that_lease(bool isBeforeRelease) =>
+    public Task Retry_batched_with_the_grant_to_the_first_attempt_receives_that_lease(bool isBeforeRelease) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -50,9 +52,9 @@ public sealed class RepeatedWaiterTests
             _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
             await site.PassAsync(s_second);
 
-            // The line is busy, so that both changes are in its next write.
+            // Block the writer, so that both changes share its next write.
             Task<AcquireResult> again;
-            using (second.Held.Of(LeaseKind.Lock).Queues.Borrow("a").Join())
+            using (second.Get<LeaseStore>().Of(LeaseKind.Lock).Queues.Enlist("a").RequestExclusiveAccess())
             {
                 _ = isBeforeRelease ? null : second.Locks.ReleaseAsync("a", held.LeaseId);
                 again = second.Locks.AcquireAsync("a", Keyed("ann"), default);
@@ -68,7 +70,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Who_asks_again_for_two_locks_before_the_broken_connection_is_noticed_keeps_both_places() =>
+    public Task Multilock_retry_that_arrives_before_the_disconnect_is_noticed_keeps_both_positions() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -98,7 +100,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Two_requests_for_two_locks_under_one_key_are_told_of_the_same_lease() =>
+    public Task Concurrent_multilock_requests_with_one_key_receive_the_same_lease() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -118,7 +120,7 @@ public sealed class RepeatedWaiterTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_key_that_is_used_again_for_other_locks_takes_no_place_and_blocks_nobody(bool isNoticedBefore) =>
+    public Task Key_reused_for_different_locks_does_not_block_other_waiters(bool isNoticedBefore) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -150,7 +152,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task A_waiter_whose_key_was_used_for_another_lock_meanwhile_hears_of_it_when_its_turn_comes() =>
+    public Task Waiter_whose_key_was_used_for_another_lock_fails_with_a_mismatch_at_its_turn() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -170,7 +172,7 @@ public sealed class RepeatedWaiterTests
     [Theory]
     [InlineData(0.2)]
     [InlineData(3)]
-    public Task A_waiter_whose_grant_crosses_the_shutdown_is_not_told_that_nothing_was_done(double stalled) =>
+    public Task Grant_that_races_with_a_shutdown_is_returned_or_reported_as_unknown(double stalled) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -188,7 +190,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task A_caller_whose_own_write_outlasts_the_shutdown_is_not_told_that_nothing_was_done() =>
+    public Task Acquire_whose_write_outlasts_the_shutdown_reports_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -207,7 +209,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task A_waiter_that_is_granted_the_lock_while_its_instance_is_cut_off_is_not_told_that_nothing_was_done() =>
+    public Task Waiter_granted_while_its_instance_is_partitioned_reports_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();

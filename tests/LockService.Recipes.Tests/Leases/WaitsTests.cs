@@ -1,15 +1,16 @@
+using LockService.Recipes.Leases;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Who waits for whom, and owners who wait for each other.</summary>
+/// <summary>The wait-for graph and deadlock detection.</summary>
 public sealed class WaitsTests
 {
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public Task Whoever_has_waited_for_one_who_waits_for_him_is_told_the_deadlock() =>
+    public Task Timed_out_waiter_in_a_cycle_receives_the_deadlock() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
@@ -27,7 +28,7 @@ public sealed class WaitsTests
         });
 
     [Fact]
-    public Task Owners_who_only_queue_are_in_no_deadlock() =>
+    public Task Plain_queue_is_not_reported_as_a_deadlock() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination instance = site.StartWithoutUpkeep();
@@ -52,7 +53,7 @@ public sealed class WaitsTests
         });
 
     [Fact]
-    public Task A_deadlock_may_go_through_one_who_waits_before_another() =>
+    public Task Deadlock_through_an_earlier_waiter_is_detected() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination instance = site.StartWithoutUpkeep();
@@ -77,11 +78,11 @@ public sealed class WaitsTests
         });
 
     [Fact]
-    public Task Whoever_releases_one_lock_before_he_waits_for_the_next_is_in_no_deadlock() =>
+    public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination instance = site.StartWithoutUpkeep();
-            // Looking at all of them takes some time, in which others go on.
+            // Many locks make reading the graph slow, so that the owners change their locks during the read.
             await Task.WhenAll(
                 Enumerable.Range(0, 1_000).Select(i => Instances.GrantedAsync(instance.Locks.AcquireAsync($"a{i}", For("other"), default)))
             );

@@ -1,9 +1,10 @@
+using LockService.Recipes.Locks;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Which locks are held, page by page.</summary>
+/// <summary>Listing held locks.</summary>
 public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -16,7 +17,7 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Fact]
     public async Task Held_locks_are_listed_by_name_with_their_holders_and_the_number_of_their_waiters()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         await HoldAsync(locks, "b", "a:2", "a:1");
         LockGrant shared = await Instances.GrantedAsync(
             locks.AcquireAsync("c", s_try with { Mode = LockMode.Shared, Owner = "reader" }, default)
@@ -35,9 +36,9 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Pages_follow_each_other_without_gaps_and_locks_that_nobody_holds_take_no_room()
+    public async Task Pages_have_no_gaps_and_skip_released_locks()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         IReadOnlyList<LockGrant> grants = await HoldAsync(locks, [.. Enumerable.Range(0, 40).Select(i => $"l{i:d2}")]);
         foreach (LockGrant grant in grants.Where((_, i) => i % 4 != 3))
         {
@@ -60,10 +61,17 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Ten_thousand_held_locks_are_listed_and_a_page_of_a_thousand_takes_few_requests()
+    public Task A_page_of_a_thousand_held_locks_takes_few_requests() => ListPageAsync(first: 4_900, count: 1_200);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Ten_thousand_held_locks_are_listed_and_a_page_of_a_thousand_takes_few_requests() => ListPageAsync(first: 0, count: 10_000);
+
+    /// <summary>Holds the locks with the given numbers and lists those from 5,000 to 5,999.</summary>
+    private async Task ListPageAsync(int first, int count)
     {
         Coordination holding = _instances.Start();
-        await HoldAsync(holding.Locks, [.. Enumerable.Range(0, 10_000).Select(i => $"l{i:d4}")]);
+        await HoldAsync(holding.Locks, [.. Enumerable.Range(first, count).Select(i => $"l{i:d4}")]);
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination listing = _instances.Start(proxy.ConnectString);
         await listing.Locks.ListAsync("none", "", 1, default);
@@ -81,8 +89,8 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     private static int Reads(ZooKeeperProxy proxy) =>
         proxy.Requests.Count(request => request.Kind is RequestKind.MultiRead or RequestKind.GetData or RequestKind.GetChildren);
 
-    /// <summary>Some at a time: thousands at once, on a busy machine, wait for each other for longer than a request may take.</summary>
-    private static async Task<IReadOnlyList<LockGrant>> HoldAsync(Locks locks, params string[] names)
+    /// <summary>Acquires in chunks, because thousands of concurrent requests could exceed their deadline on a busy machine.</summary>
+    private static async Task<IReadOnlyList<LockGrant>> HoldAsync(LockRecipe locks, params string[] names)
     {
         var grants = new List<LockGrant>();
         foreach (string[] some in names.Chunk(200))

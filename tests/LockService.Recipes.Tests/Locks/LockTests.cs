@@ -1,8 +1,9 @@
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
 public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -15,9 +16,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_free_lock_is_granted_at_once_with_everything_the_holder_needs()
+    public async Task Free_lock_is_granted_at_once_and_shows_its_holder()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
 
         LockGrant grant = await Instances.GrantedAsync(
             locks.AcquireAsync(
@@ -43,10 +44,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_held_lock_is_refused_with_its_holder_and_leaves_nothing_behind()
+    public async Task Acquire_of_a_held_lock_is_rejected_with_the_holder_and_leaves_no_waiter()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
         var refused = Assert.IsType<AcquireResult.Held>(await two.AcquireAsync("report", s_try with { Owner = "other" }, default));
@@ -58,10 +59,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task Any_instance_renews_and_releases_what_another_granted()
+    public async Task Lease_can_be_renewed_and_released_through_another_instance()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
 
         LockGrant? renewed = await two.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(60), default);
@@ -73,9 +74,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_renewal_without_a_ttl_keeps_the_leases_own()
+    public async Task Renewal_without_a_ttl_keeps_the_current_ttl()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(
             locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(77) }, default)
         );
@@ -86,9 +87,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_lease_that_never_was_or_belongs_to_another_lock_is_lost()
+    public async Task Unknown_lease_or_lease_of_another_lock_cannot_be_renewed_or_released()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         Assert.Null(await locks.RenewAsync("report", "nonsense", null, default));
@@ -99,9 +100,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_second_release_is_lost_and_does_not_touch_the_successor()
+    public async Task Second_release_fails_and_does_not_affect_the_next_holder()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Assert.True(await locks.ReleaseAsync("report", first.LeaseId));
         LockGrant second = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
@@ -113,10 +114,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_waiter_takes_the_lock_when_it_is_released_through_another_instance()
+    public async Task Waiter_is_granted_the_lock_on_a_release_through_another_instance()
     {
-        Locks one = _instances.Start().Locks;
-        Locks two = _instances.Start().Locks;
+        LockRecipe one = _instances.Start().Locks;
+        LockRecipe two = _instances.Start().Locks;
         LockGrant first = await Instances.GrantedAsync(one.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = two.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -131,11 +132,11 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [Theory]
     [InlineData("report")]
     [InlineData("équipe/ключ/𞤀")]
-    public Task A_waiter_takes_the_lock_when_the_holders_lease_ends(string name) =>
+    public Task Waiter_is_granted_the_lock_when_the_lease_expires(string name) =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start().Locks;
-            Locks two = site.Start().Locks;
+            LockRecipe one = site.Start().Locks;
+            LockRecipe two = site.Start().Locks;
             LockGrant first = await Instances.GrantedAsync(one.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
             TimeSpan granted = site.Now;
 
@@ -147,11 +148,11 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         });
 
     [Fact]
-    public Task A_lease_that_is_renewed_through_another_instance_does_not_end() =>
+    public Task Lease_renewed_through_another_instance_does_not_expire() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks one = site.Start().Locks;
-            Locks two = site.Start().Locks;
+            LockRecipe one = site.Start().Locks;
+            LockRecipe two = site.Start().Locks;
             LockGrant grant = await Instances.GrantedAsync(
                 one.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(6) }, default)
             );
@@ -170,7 +171,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [Fact]
     public async Task Waiters_of_two_instances_are_served_in_arrival_order()
     {
-        Locks[] locks = [_instances.Start().Locks, _instances.Start().Locks];
+        LockRecipe[] locks = [_instances.Start().Locks, _instances.Start().Locks];
         LockGrant held = await Instances.GrantedAsync(locks[0].AcquireAsync("report", s_try, default));
         var waiting = new List<Task<AcquireResult>>();
         for (int i = 0; i < 6; i++)
@@ -191,9 +192,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task Shared_holders_hold_together_and_readers_behind_a_waiting_writer_wait()
+    public async Task Readers_share_the_lock_and_a_later_reader_waits_behind_a_waiting_writer()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant reader1 = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         LockGrant reader2 = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         Task<AcquireResult> writer = locks.AcquireAsync("report", s_wait, default);
@@ -213,10 +214,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public Task A_waiter_whose_time_is_over_leaves_the_queue() =>
+    public Task Timed_out_waiter_leaves_the_queue() =>
         Scenario.PlayAsync(async site =>
         {
-            Locks locks = site.Start().Locks;
+            LockRecipe locks = site.Start().Locks;
             await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
             TimeSpan sent = site.Now;
 
@@ -228,9 +229,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         });
 
     [Fact]
-    public async Task A_waiter_that_hangs_up_leaves_the_queue_and_others_advance()
+    public async Task Cancelled_waiter_leaves_the_queue_and_the_next_one_is_served()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         using var hangUp = new CancellationTokenSource();
         Task<AcquireResult> leaving = locks.AcquireAsync("report", s_wait, hangUp.Token);
@@ -247,10 +248,10 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task Draining_answers_waiters_and_removes_them_from_the_queue()
+    public async Task Draining_fails_the_waiters_and_removes_them_from_the_queue()
     {
         Coordination draining = _instances.Start();
-        Locks other = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = draining.Locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
@@ -265,7 +266,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public Task Whoever_comes_late_to_an_instance_that_drains_gets_what_is_free() =>
+    public Task Draining_instance_still_grants_a_free_lock() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination draining = site.Start();
@@ -276,7 +277,7 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         });
 
     [Fact]
-    public Task Who_was_granted_the_lock_while_its_instance_was_away_has_it_when_that_comes_back() =>
+    public Task Lease_granted_during_a_disconnection_is_delivered_after_the_reconnect() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -284,15 +285,15 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
                 options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
                 network
             );
-            Locks other = site.Start().Locks;
+            LockRecipe other = site.Start().Locks;
             await Instances.GrantedAsync(away.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
             Task<AcquireResult> waiting = away.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(5) }, default);
             await site.PassAsync(TimeSpan.FromSeconds(1));
             Task<AcquireResult> next = other.AcquireAsync("report", s_wait, default);
             await site.PassAsync(TimeSpan.FromMilliseconds(100));
 
-            // When the lease has ended, the instance ends it, but ZooKeeper does not hear of that. The other one does it then, and grants the lock to the first in line. When
-            // its instance can ask again its session has ended, and its time is over.
+            // The instance's write that expires the lease is lost. The other instance expires the lease and grants the lock to the first
+            // waiter. By the time the waiter's instance reconnects, its session has expired and the wait has timed out.
             network.CutBeforeForwarding(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(8));
 
@@ -303,9 +304,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         });
 
     [Fact]
-    public async Task One_waiter_more_than_the_limit_is_refused_and_leaves_nothing_behind()
+    public async Task Waiter_beyond_the_limit_is_rejected_and_not_queued()
     {
-        Locks locks = _instances.Start(change: o => o with { MaxWaiters = 1 }).Locks;
+        LockRecipe locks = _instances.Start(change: o => o with { MaxWaiters = 1 }).Locks;
         await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         _ = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);

@@ -1,9 +1,10 @@
+using LockService.Recipes.Locks;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Whether somebody holds a lock now, asked through an instance that knows nothing of it yet.</summary>
+/// <summary>Verifying tokens and leases through an instance that has nothing cached.</summary>
 public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -14,10 +15,10 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task F8_a_holders_token_and_lease_are_valid_until_it_releases()
+    public async Task Token_and_lease_are_valid_until_the_release()
     {
-        Locks locks = _instances.Start().Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
         Assert.True(await other.VerifyAsync("report", grant.FencingToken, default));
@@ -32,10 +33,10 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     }
 
     [Fact]
-    public async Task The_lease_of_a_holder_is_found_by_a_text_of_its_metadata()
+    public async Task Lease_is_found_by_a_metadata_value_of_its_holder()
     {
-        Locks locks = _instances.Start().Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         AcquireOptions marked = s_try with
         {
             Mode = LockMode.Shared,
@@ -54,25 +55,25 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     }
 
     [Fact]
-    public async Task Every_shared_holders_token_is_valid_however_many_there_are()
+    public async Task Tokens_of_300_shared_holders_are_all_valid()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant[] grants = await Task.WhenAll(
             Enumerable
                 .Range(0, 300)
                 .Select(_ => Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
         );
 
-        Locks other = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
 
         Assert.True(await other.VerifyAsync("report", grants.Max(one => one.FencingToken), default));
         Assert.True(await other.VerifyAsync("report", grants.Min(one => one.FencingToken), default));
     }
 
     [Fact]
-    public async Task F2_the_number_of_a_waiters_arrival_is_no_valid_token()
+    public async Task Zxid_at_which_a_waiter_joined_the_queue_is_not_a_valid_token()
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("report", 2);
@@ -87,10 +88,10 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     }
 
     [Fact]
-    public async Task A_lease_can_be_looked_up_until_it_ends()
+    public async Task Lease_can_be_read_until_it_ends()
     {
-        Locks locks = _instances.Start().Locks;
-        Locks other = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
+        LockRecipe other = _instances.Start().Locks;
         LockGrant grant = await Instances.GrantedAsync(
             locks.AcquireAsync(
                 "report",
@@ -123,9 +124,9 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.report")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.../../zookeeper")]
-    public async Task What_is_no_lease_id_is_no_lease(string text)
+    public async Task Malformed_lease_id_is_not_found(string text)
     {
-        Locks locks = _instances.Start().Locks;
+        LockRecipe locks = _instances.Start().Locks;
 
         Assert.Null(await locks.GetLeaseAsync(text, default));
         Assert.False(await locks.VerifyAsync("report", text, default));

@@ -1,10 +1,14 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Elections;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Leases of all kinds, many in one call.</summary>
+/// <summary>Batch renewal and release of leases of all kinds.</summary>
 public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
@@ -12,7 +16,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     private static readonly string[] s_names = ["a", "b", "c"];
 
     [Fact]
-    public async Task Leases_of_all_kinds_are_renewed_together_and_the_lost_ones_are_told()
+    public async Task Batch_renewal_renews_every_kind_of_lease_and_reports_the_lost_ones()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -43,7 +47,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task Leases_of_all_kinds_are_released_together_and_those_who_wait_are_served()
+    public async Task Batch_release_ends_every_kind_of_lease_and_serves_the_waiters()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -74,7 +78,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_thousand_leases_cost_a_few_transactions_also_if_another_instance_renewed_them_or_they_are_gone()
+    public async Task Thousand_leases_take_few_transactions_even_with_a_stale_cache_or_after_they_ended()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, storeDeadline: s_long);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, storeDeadline: s_long);
@@ -84,7 +88,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         RenewedLeases renewed = await two.ManyLeases.RenewAsync(leases, null, null, default);
         int forRenewal = Transactions(two) - before;
         before = Transactions(one);
-        // This instance knows them as they were before.
+        // This instance's cached versions are now stale.
         RenewedLeases renewedAgain = await one.ManyLeases.RenewAsync(leases, null, null, default);
         int forStaleKnowledge = Transactions(one) - before;
         before = Transactions(two);
@@ -96,7 +100,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
 
         Assert.Equal((1_000, 1_000, 1_000), (renewed.Renewed.Count, renewedAgain.Renewed.Count, released.Released));
         Assert.Equal(1_000, releasedAgain.Lost.Count);
-        // Five have room for all. The first may leave before all have come, and a few directories of free locks may be removed meanwhile.
+        // Five transactions could hold all writes. The margin allows for batches that start early and for the deletion of empty locks.
         Assert.True(
             forRenewal <= 20 && forStaleKnowledge <= 20 && forRelease <= 20 && forNothing <= 12,
             $"{forRenewal} to renew, {forStaleKnowledge} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing"
@@ -106,7 +110,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_repetition_under_the_key_renews_again_and_shortens_nothing()
+    public async Task Retried_batch_renewal_renews_again_and_shortens_no_lease()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         string lease = await LockAsync(instance, "a");
@@ -129,7 +133,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_repetition_under_the_key_is_told_what_the_first_request_released()
+    public async Task Retried_batch_release_replays_the_first_result()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -148,11 +152,11 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Whatever_is_lost_they_are_renewed_and_released_once(bool isKeyed) =>
+    public Task Batch_renewal_and_release_are_applied_once_despite_a_lost_request_reply_or_session(bool isKeyed) =>
         Losses.OfEveryKindAsync(
-            async (loss, markerVersions) =>
+            async (loss, sequenceZnodeVersions) =>
             {
-                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: sequenceZnodeVersions);
                 await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
                 await instance.Counters.IncrementAsync(
                     "other",
@@ -188,7 +192,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         );
 
     [Fact]
-    public Task If_none_was_renewed_that_is_said_and_if_some_may_have_been_that() =>
+    public Task Failed_batch_call_distinguishes_not_applied_from_unknown() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();

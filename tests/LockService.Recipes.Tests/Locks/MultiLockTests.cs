@@ -1,11 +1,12 @@
+using LockService.Recipes.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Leases on several locks: all or none, beside the callers of single locks.</summary>
+/// <summary>Multi-locks, and their interaction with single locks.</summary>
 public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
@@ -17,7 +18,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Free_locks_are_granted_in_one_transaction_under_one_lease()
+    public async Task Free_locks_are_granted_in_one_transaction_with_one_lease()
     {
         Coordination instance = _instances.Start();
 
@@ -38,9 +39,9 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task One_lock_may_be_all_of_them()
+    public async Task Multilock_can_consist_of_a_single_lock()
     {
-        MultiLocks locks = _instances.Start().MultiLocks;
+        MultiLockRecipe locks = _instances.Start().MultiLocks;
 
         LockGrant grant = await GrantedAsync(locks.AcquireAsync(Locks("a"), s_try, default));
 
@@ -50,12 +51,12 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task As_many_locks_as_are_allowed_with_all_that_they_may_carry_fit_in_every_transaction()
+    public async Task Maximum_number_of_locks_with_the_longest_names_and_metadata_fits_in_a_transaction()
     {
         Coordination instance = _instances.Start();
         LockMember[] most =
         [
-            .. Enumerable.Range(0, MultiLocks.MaxLocks).Select(i => new LockMember($"{i:d3}".PadLeft(200, 'x'), LockMode.Exclusive)),
+            .. Enumerable.Range(0, MultiLockRecipe.MaxLocks).Select(i => new LockMember($"{i:d3}".PadLeft(200, 'x'), LockMode.Exclusive)),
         ];
         AcquireOptions full = s_wait with
         {
@@ -72,14 +73,14 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         LockGrant taken = await GrantedAsync(instance.MultiLocks.AcquireAsync(most, full, default));
 
-        Assert.Equal(MultiLocks.MaxLocks, taken.Locks!.Count);
+        Assert.Equal(MultiLockRecipe.MaxLocks, taken.Locks!.Count);
         Assert.True(await instance.MultiLocks.ReleaseAsync(taken.LeaseId, null));
         Assert.Empty(await _instances.ContendersAsync(most[0].Name));
         Assert.Empty(await _instances.ContendersAsync(most[^1].Name));
     }
 
     [Fact]
-    public async Task A_try_that_finds_one_lock_held_takes_none_and_says_who_holds()
+    public async Task Try_with_one_lock_held_acquires_none_and_reports_the_holder()
     {
         Coordination instance = _instances.Start();
         LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try with { Owner = "other" }, default));
@@ -96,7 +97,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_wait_that_runs_out_leaves_nothing_behind_and_says_who_holds()
+    public async Task Timed_out_wait_leaves_all_queues_and_reports_the_holders()
     {
         Coordination instance = _instances.Start();
         await Instances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default));
@@ -114,7 +115,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Readers_share_and_a_writer_of_one_of_them_waits_for_all()
+    public async Task Writer_on_one_lock_waits_for_all_shared_multilock_holders()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -134,7 +135,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Each_lock_is_served_in_order_of_arrival_whether_one_or_several_are_asked_for()
+    public async Task Single_and_multilock_requests_share_one_arrival_order()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -147,7 +148,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await _instances.QueueIsAsync("a", 4);
         Task<AcquireResult> fourth = two.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
         await _instances.QueueIsAsync("a", 5);
-        // Nobody holds it, but somebody who came before waits for it.
+        // "b" is free, but an earlier multi-lock request is waiting for it.
         Assert.IsType<AcquireResult.Held>(await two.Locks.AcquireAsync("b", s_try, default));
 
         await one.Locks.ReleaseAsync("a", holder.LeaseId);
@@ -165,7 +166,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_waiter_of_a_single_lock_hears_at_once_that_the_several_before_it_left_or_were_released() =>
+    public Task Single_lock_waiter_is_granted_at_once_when_the_multilock_waiter_ahead_leaves() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -181,16 +182,16 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
             await Instances.GrantedAsync(behind);
-            // Somebody who is not told looks after 30 s.
+            // Without a notification, the waiter would find out only at its next poll after 30 s.
             site.AssertTook(left, TimeSpan.Zero);
             await site.Observer.QueueIsAsync("a", 1);
         });
 
     [Fact]
-    public Task The_end_of_the_lease_ends_it_on_all_locks_although_nobody_waits() =>
+    public Task Expiry_frees_all_locks_even_without_waiters() =>
         Scenario.PlayAsync(async site =>
         {
-            MultiLocks locks = site.Start().MultiLocks;
+            MultiLockRecipe locks = site.Start().MultiLocks;
             LockGrant grant = await GrantedAsync(
                 locks.AcquireAsync(Locks("a", "b", "c"), s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
             );
@@ -199,7 +200,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await site.Observer.QueueIsAsync("a", 0);
 
             site.AssertTook(granted, TimeSpan.FromSeconds(1));
-            // All went in one transaction.
+            // One transaction has freed all locks.
             Assert.Empty(await site.Observer.ContendersAsync("b"));
             Assert.Empty(await site.Observer.ContendersAsync("c"));
             Assert.Null(await locks.RenewAsync(grant.LeaseId, null, null, default));
@@ -207,7 +208,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task A_renewal_through_another_instance_keeps_all_locks_and_is_seen_on_each_of_them() =>
+    public Task Renewal_through_another_instance_extends_the_lease_on_every_lock() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination one = site.Start();
@@ -236,7 +237,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public async Task A_lease_on_several_locks_is_none_of_a_single_lock()
+    public async Task Multilock_and_single_lock_lease_ids_are_not_interchangeable()
     {
         Coordination instance = _instances.Start();
         LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
@@ -275,7 +276,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_lease_is_looked_up_and_verified_for_each_of_its_locks_while_it_lasts()
+    public async Task Lease_can_be_read_and_verified_on_each_lock_until_it_ends()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -302,7 +303,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_release_through_another_instance_frees_all_locks_and_those_who_wait_get_them()
+    public async Task Release_through_another_instance_grants_all_locks_to_their_waiters()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -320,7 +321,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_waiter_that_hangs_up_or_is_drained_leaves_no_waiter_in_any_queue()
+    public async Task Cancelled_or_drained_waiter_leaves_all_queues()
     {
         Coordination holding = _instances.Start();
         Coordination waiting = _instances.Start();
@@ -332,10 +333,10 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await _instances.QueueIsAsync("a", 2);
 
         await hangUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.CompletesAsync("the caller is let go", hanging));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.CompletesAsync("the call completes", hanging));
         await _instances.QueueIsAsync("a", 1);
         waiting.Drain();
-        await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the waiter is let go", drained));
+        await Assert.ThrowsAsync<DrainingException>(() => Eventually.CompletesAsync("the waiter completes", drained));
 
         await _instances.QueueIsAsync("a", 0);
         await _instances.QueueIsAsync("b", 0);
@@ -343,7 +344,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Each_lock_that_is_waited_for_counts_as_a_waiter()
+    public async Task Each_awaited_lock_counts_towards_the_waiter_limit()
     {
         Coordination instance = _instances.Start(change: options => options with { MaxWaiters = 3 });
         await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default));
@@ -353,7 +354,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         await Assert.ThrowsAsync<TooManyWaitersException>(() => instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default));
         await hangUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.CompletesAsync("the caller is let go", waiting));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.CompletesAsync("the call completes", waiting));
 
         Task<AcquireResult> next = instance.MultiLocks.AcquireAsync(
             Locks("a", "b", "c"),
@@ -367,10 +368,10 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Locks_are_named_once_and_not_too_many()
+    public async Task Duplicate_invalid_or_too_many_lock_names_are_rejected()
     {
-        MultiLocks locks = _instances.Start().MultiLocks;
-        LockMember[] tooMany = [.. Enumerable.Range(0, MultiLocks.MaxLocks + 1).Select(i => new LockMember($"l{i}", LockMode.Shared))];
+        MultiLockRecipe locks = _instances.Start().MultiLocks;
+        LockMember[] tooMany = [.. Enumerable.Range(0, MultiLockRecipe.MaxLocks + 1).Select(i => new LockMember($"l{i}", LockMode.Shared))];
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await locks.AcquireAsync([], s_try, default));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await locks.AcquireAsync(Locks("a", "a/shared"), s_try, default));
@@ -381,7 +382,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         );
     }
 
-    /// <summary>Names, with <c>/shared</c> behind those that are to be shared.</summary>
+    /// <summary>Builds lock members from names. The suffix <c>/shared</c> selects shared mode.</summary>
     internal static LockMember[] Locks(params string[] names) =>
         [
             .. names
@@ -391,7 +392,7 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
     internal static async Task<LockGrant> GrantedAsync(Task<AcquireResult> acquiring)
     {
-        AcquireResult result = await Eventually.CompletesAsync("the acquisition is answered", acquiring, TimeSpan.FromMinutes(2));
+        AcquireResult result = await Eventually.CompletesAsync("the acquire completes", acquiring, TimeSpan.FromMinutes(2));
         return Assert.IsType<AcquireResult.Granted>(result).Grant;
     }
 }

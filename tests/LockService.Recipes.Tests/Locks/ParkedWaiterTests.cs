@@ -1,9 +1,10 @@
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Callers with a key who wait for two locks at an instance that shuts down.</summary>
+/// <summary>Multi-lock waiters with an idempotency key whose instance shuts down.</summary>
 public sealed class ParkedWaiterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -18,7 +19,7 @@ public sealed class ParkedWaiterTests
     [InlineData(0, "ann,bob")]
     [InlineData(9, "ann,bob")]
     [InlineData(12, "bob,ann")]
-    public Task The_place_is_kept_for_ten_seconds(int away, string order) =>
+    public Task Queue_position_is_kept_for_ten_seconds_after_the_shutdown(int away, string order) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination staying, _, _) = await ShutDownAsync(site);
@@ -31,7 +32,7 @@ public sealed class ParkedWaiterTests
         });
 
     [Fact]
-    public Task Who_does_not_come_back_holds_up_nobody_and_leaves_nothing_behind() =>
+    public Task Waiter_that_does_not_retry_blocks_no_other_waiter_and_is_removed() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination staying, LockGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
@@ -54,7 +55,7 @@ public sealed class ParkedWaiterTests
         await site.PassAsync(s_second);
         going.Drain();
         await Assert.ThrowsAsync<DrainingException>(() => cut);
-        // The load balancer has not noticed yet.
+        // The load balancer has not noticed the shutdown yet, and sends the retry to the same instance.
         await Assert.ThrowsAsync<DrainingException>(() => AskAsync(going, "ann"));
         await going.DisposeAsync();
         return (staying, held, behind);

@@ -1,9 +1,11 @@
 using System.Text;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Once;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Once;
 
 public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -23,9 +25,9 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task One_computes_the_value_and_all_who_wait_at_any_instance_get_it()
+    public async Task Published_value_reaches_the_waiters_on_all_instances()
     {
-        Once[] all = [_instances.Start().Once, _instances.Start().Once];
+        OnceRecipe[] all = [_instances.Start().Once, _instances.Start().Once];
         LockGrant loader = Loader(await all[0].GetAsync("prices", s_patient, default));
         Task<OnceResult>[] waiting = [.. Enumerable.Range(0, 50).Select(i => all[i % 2].GetAsync("prices", s_patient, default))];
         await WaitersAsync("prices", 50);
@@ -33,7 +35,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
 
         Assert.True(await all[1].PublishAsync("prices", loader.LeaseId, "{\"apple\":4}"u8.ToArray(), s_hour, null, default));
 
-        OnceResult[] answers = await Eventually.CompletesAsync("all are answered", Task.WhenAll(waiting));
+        OnceResult[] answers = await Eventually.CompletesAsync("all calls complete", Task.WhenAll(waiting));
         Assert.All(answers, answer => Assert.Equal("{\"apple\":4}", Value(answer)));
         Assert.Equal("{\"apple\":4}", Value(await all[0].GetAsync("prices", s_patient, default)));
         Assert.False(await all[0].PublishAsync("prices", loader.LeaseId, "1"u8.ToArray(), s_hour, null, default));
@@ -41,9 +43,9 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_loader_that_gives_up_is_followed_by_the_next_who_waits()
+    public async Task Next_waiter_becomes_the_loader_when_the_loader_releases()
     {
-        Once[] all = [_instances.Start().Once, _instances.Start().Once];
+        OnceRecipe[] all = [_instances.Start().Once, _instances.Start().Once];
         LockGrant loader = Loader(await all[0].GetAsync("k", s_patient, default));
         Task<OnceResult> next = all[1].GetAsync("k", s_patient, default);
         await WaitersAsync("k", 1);
@@ -58,10 +60,10 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_removed_value_is_computed_anew_and_a_loader_under_way_cannot_publish_any_more()
+    public async Task Removal_deletes_the_value_and_prevents_the_current_loader_from_publishing()
     {
-        Once one = _instances.Start().Once;
-        Once two = _instances.Start().Once;
+        OnceRecipe one = _instances.Start().Once;
+        OnceRecipe two = _instances.Start().Once;
         LockGrant loader = Loader(await one.GetAsync("k", s_patient, default));
 
         await two.RemoveAsync("k", new ForceReleaseOptions { Caller = "test" }, default);
@@ -74,14 +76,14 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_value_is_stale_after_its_time()
+    public async Task Expired_value_is_computed_again()
     {
-        Once once = _instances.Start().Once;
+        OnceRecipe once = _instances.Start().Once;
         LockGrant loader = Loader(await once.GetAsync("k", s_patient, default));
         await once.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromMilliseconds(1), null, default);
 
         OnceResult? next = null;
-        await Eventually.TrueAsync("somebody has to compute it again", async () =>
+        await Eventually.TrueAsync("a new loader is chosen", async () =>
             (next = await once.GetAsync("k", s_patient, default)) is OnceResult.Loader
         );
 
@@ -93,11 +95,11 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public Task Who_is_told_the_value_gives_back_the_turn_that_came_with_it(bool hasKey, bool isElsewhere) =>
+    public Task Waiter_that_receives_the_value_releases_the_lease_granted_at_the_same_time(bool hasKey, bool isElsewhere) =>
         Scenario.PlayAsync(async site =>
         {
-            Once loading = site.Start().Once;
-            Once waiting = isElsewhere ? site.Start().Once : loading;
+            OnceRecipe loading = site.Start().Once;
+            OnceRecipe waiting = isElsewhere ? site.Start().Once : loading;
             LockGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
             Task<OnceResult> next = waiting.GetAsync(
                 "k",
@@ -117,11 +119,11 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         });
 
     [Fact]
-    public Task A_removal_that_has_ended_the_loader_is_not_answered_as_if_nothing_was_done() =>
+    public Task Interrupted_removal_that_revoked_the_loader_is_never_reported_as_not_applied() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            (Once here, Once elsewhere) = (site.Start(network: network).Once, site.Start().Once);
+            (OnceRecipe here, OnceRecipe elsewhere) = (site.Start(network: network).Once, site.Start().Once);
             await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
                 Loader(await elsewhere.GetAsync(name, s_patient, default));
@@ -135,11 +137,11 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_is_told_that_nothing_was_done_is_not_the_loader(bool hasKey) =>
+    public Task Request_reported_as_not_applied_does_not_hold_the_loader_lease(bool hasKey) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Once once = site.Start(network: network).Once;
+            OnceRecipe once = site.Start(network: network).Once;
             await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
                 AcquireOptions Options() => s_patient with { Key = hasKey ? new KeyedRequest("test", name, new byte[32]) : null };

@@ -1,9 +1,9 @@
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>The checker finds what it is there to find: histories that no queue can have, made up one fault each.</summary>
+/// <summary>Tests the queue checker itself with handwritten histories, most of which contain one violation.</summary>
 public sealed class QueueCheckerTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(10);
@@ -14,7 +14,7 @@ public sealed class QueueCheckerTests
     public QueueCheckerTests() => _checker = new QueueChecker(_clock);
 
     [Fact]
-    public void A_history_of_a_queue_has_no_violations()
+    public void Valid_history_has_no_violations()
     {
         Enqueue("a", "b");
         QueueChecker.Delivery first = Deliver("a");
@@ -29,7 +29,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_message_that_is_never_delivered_is_lost()
+    public void Message_that_is_never_delivered_is_reported_as_lost()
     {
         Enqueue("a");
 
@@ -37,7 +37,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_message_that_nobody_enqueued_is_found()
+    public void Message_that_was_never_enqueued_is_reported()
     {
         Acknowledge(Deliver("a"));
 
@@ -45,7 +45,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_delivery_after_the_acknowledgement_is_found()
+    public void Delivery_after_the_acknowledgement_is_reported()
     {
         Enqueue("a");
         Acknowledge(Deliver("a"));
@@ -56,7 +56,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_redelivery_before_the_lease_has_ended_is_found()
+    public void Redelivery_before_the_lease_has_ended_is_reported()
     {
         Enqueue("a");
         Deliver("a");
@@ -67,7 +67,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void An_answer_that_comes_after_the_lease_has_ended_is_no_redelivery()
+    public void Response_that_arrives_after_its_lease_ended_is_not_a_violation()
     {
         Enqueue("a");
         long sent = _checker.Now;
@@ -79,7 +79,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_lease_that_is_lost_before_its_end_is_found()
+    public void Lease_lost_before_its_end_is_reported()
     {
         Enqueue("a");
         QueueChecker.Delivery delivery = Deliver("a");
@@ -92,7 +92,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_message_that_vanishes_without_an_acknowledgement_is_found()
+    public void Message_that_vanishes_without_an_acknowledgement_is_reported()
     {
         Enqueue("a");
         Deliver("a");
@@ -101,7 +101,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void Two_acknowledgements_of_one_message_are_found()
+    public void Double_acknowledgement_is_reported()
     {
         Enqueue("a");
         QueueChecker.Delivery first = Deliver("a");
@@ -114,7 +114,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_delivery_count_that_does_not_rise_is_found()
+    public void Delivery_count_that_does_not_increase_is_reported()
     {
         Enqueue("a");
         Deliver("a");
@@ -125,7 +125,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_message_that_overtakes_another_of_its_producer_is_found()
+    public void Reordering_of_one_producers_messages_is_reported()
     {
         Enqueue("a", "b");
         Acknowledge(Deliver("b"));
@@ -136,7 +136,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void What_may_have_been_taken_for_nobody_may_come_later()
+    public void Reordering_is_allowed_after_a_dequeue_with_an_unknown_outcome()
     {
         Enqueue("a", "b");
         _checker.DequeueDoubtful(1, _checker.Now);
@@ -150,7 +150,7 @@ public sealed class QueueCheckerTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(130, 0)]
-    public void What_was_asked_for_later_or_long_before_excuses_nobody(int secondsBefore, int secondsAfter)
+    public void Unknown_dequeue_outside_the_time_window_does_not_excuse_a_reordering(int secondsBefore, int secondsAfter)
     {
         Enqueue("a", "b");
         long asked = _checker.Now;
@@ -164,7 +164,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_second_message_of_a_group_beside_the_first_is_found()
+    public void Two_concurrent_deliveries_in_one_group_are_reported()
     {
         EnqueueInGroup("a", "b");
         QueueChecker.Delivery first = Deliver("a");
@@ -181,7 +181,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void A_message_that_passes_one_of_its_group_that_is_to_come_back_is_found()
+    public void Message_that_overtakes_a_nacked_message_of_its_group_is_reported()
     {
         EnqueueInGroup("a", "b");
         _checker.LettingGo(Deliver("a"));
@@ -194,7 +194,7 @@ public sealed class QueueCheckerTests
     }
 
     [Fact]
-    public void Messages_of_a_group_that_leave_one_after_the_other_are_in_order_though_others_pass_them()
+    public void Ungrouped_message_may_overtake_a_group()
     {
         EnqueueInGroup("a", "b");
         Enqueue("c");

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
 public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
@@ -25,7 +26,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     [InlineData(Loss.Request)]
     [InlineData(Loss.ReplyAndSession)]
     [InlineData(Loss.ReplyAndServer)]
-    public async Task An_enqueue_that_got_lost_is_there_once(Loss loss)
+    public async Task Enqueue_with_a_lost_request_or_reply_stores_the_message_once(Loss loss)
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
@@ -46,7 +47,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     [InlineData(Loss.Request)]
     [InlineData(Loss.ReplyAndSession)]
     [InlineData(Loss.ReplyAndServer)]
-    public async Task A_dequeue_that_got_lost_delivers_once(Loss loss)
+    public async Task Dequeue_with_a_lost_request_or_reply_delivers_once(Loss loss)
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
@@ -67,7 +68,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     [InlineData(Loss.Request)]
     [InlineData(Loss.ReplyAndSession)]
     [InlineData(Loss.ReplyAndServer)]
-    public async Task An_acknowledgement_that_got_lost_counts(Loss loss)
+    public async Task Acknowledgement_with_a_lost_request_or_reply_succeeds(Loss loss)
     {
         await using TestServer? own = loss == Loss.ReplyAndServer ? await TestServer.StartAnyAsync() : null;
         await using TestInstance instance = await StartAsync(own);
@@ -79,12 +80,12 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         await lose();
 
         Assert.Empty(await Eventually.CompletesAsync("it is acknowledged", ack));
-        Assert.Empty(await instance.Queue.PathsAsync(Shelf.Messages));
-        Assert.Empty(await instance.Queue.PathsAsync(Shelf.Deliveries));
+        Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Messages));
+        Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Deliveries));
     }
 
     [Fact]
-    public async Task A_message_taken_for_a_caller_that_has_left_goes_back_as_if_never_delivered()
+    public async Task Message_leased_to_a_cancelled_request_returns_without_counting_a_delivery()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await PrepareAsync(instance);
@@ -101,7 +102,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     }
 
     [Fact]
-    public Task A_message_whose_lease_got_lost_goes_back_once_that_is_known() =>
+    public Task Message_returns_to_the_queue_when_a_timed_out_dequeue_turns_out_to_have_committed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -120,7 +121,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         });
 
     [Fact]
-    public Task No_caller_waits_longer_for_messages_than_the_store_is_allowed_to_be_away() =>
+    public Task Waiting_dequeue_fails_after_the_store_deadline_during_an_outage() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -137,7 +138,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         });
 
     [Fact]
-    public async Task Nothing_is_lost_doubled_or_disordered_over_random_losses_on_two_instances()
+    public async Task Random_connection_faults_on_two_instances_neither_lose_nor_duplicate_messages()
     {
         const int producers = 4;
         int seed = Seeds.Draw(output.WriteLine);
@@ -149,7 +150,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         int[] enqueued = new int[producers];
         int acknowledged = 0;
         using var enough = new CancellationTokenSource();
-        // Bounds the backlog, which every dequeue lists.
+        // Bounds the backlog, so that the consumers can drain it at the end.
         using var room = new SemaphoreSlim(40);
 
         async Task ProduceAsync(int producer)
@@ -201,7 +202,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
                 _ => proxy.DropNextReply(),
             };
             await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
-            // A fault that strikes before anything went on would hit the same change again, until its deadline.
+            // Wait for progress. Otherwise the next fault could hit the same write again and again until its deadline.
             int before = Volatile.Read(ref acknowledged);
             await Eventually.TrueAsync("messages are acknowledged", () => done.IsCompleted || Volatile.Read(ref acknowledged) > before + 6);
         }
@@ -212,11 +213,11 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
             Enumerable.Range(0, producers).SelectMany(producer => Enumerable.Range(producer * 100_000, enqueued[producer])),
             delivered.Order()
         );
-        Assert.Empty(await one.Queue.PathsAsync(Shelf.Deliveries));
+        Assert.Empty(await one.Queue.PathsAsync(QueueFolder.Deliveries));
     }
 
     [Fact]
-    public async Task One_consumer_sees_every_producers_messages_in_order_over_random_losses()
+    public async Task Single_consumer_receives_messages_in_order_despite_random_connection_faults()
     {
         int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
@@ -250,7 +251,9 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         Assert.True(Enumerable.Range(0, 60).SequenceEqual(delivered), $"seed {seed}: {string.Join(' ', delivered)}");
     }
 
-    /// <summary>Leaves one message in a queue from which messages were delivered before, so that the next delivery is one batch.</summary>
+    /// <summary>
+    /// Leaves one ready message in a queue whose directories already exist, so that the next delivery takes exactly one transaction.
+    /// </summary>
     private static async Task PrepareAsync(TestInstance instance)
     {
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);

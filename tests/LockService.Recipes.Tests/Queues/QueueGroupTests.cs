@@ -1,10 +1,11 @@
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>Messages of one group are delivered one after the other, those of different groups side by side.</summary>
+/// <summary>Messages of one group are delivered one at a time, and different groups in parallel.</summary>
 public sealed class QueueGroupTests
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
@@ -12,11 +13,11 @@ public sealed class QueueGroupTests
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public Task One_message_of_each_group_is_out_at_a_time() =>
+    public Task Only_one_message_per_group_is_leased_at_a_time() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues one = site.Start().Queues;
-            Queues two = site.Start().Queues;
+            QueueRecipe one = site.Start().Queues;
+            QueueRecipe two = site.Start().Queues;
             await one.EnqueueAsync(
                 "q",
                 [Message(1, "a"), Message(2, "a"), Message(3, "b"), Message(4, null), Message(5, "b")],
@@ -28,7 +29,7 @@ public sealed class QueueGroupTests
 
             Assert.Equal([1, 3, 4], first.Select(QueueTests.Number));
             Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-            // Whoever waits at another instance gets the next one.
+            // A consumer that waits at another instance receives the group's next message.
             Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, s_never);
             Assert.Empty(await one.AckAsync("q", [first[0].LeaseId], s_never));
             Assert.Equal(2, QueueTests.Number(Assert.Single(await waiting)));
@@ -39,11 +40,11 @@ public sealed class QueueGroupTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task A_message_that_comes_back_goes_before_the_others_of_its_group(bool expires) =>
+    public Task Returned_message_is_redelivered_before_the_rest_of_its_group(bool expires) =>
         Scenario.PlayAsync(async site =>
         {
-            Queues one = site.Start().Queues;
-            Queues two = site.Start().Queues;
+            QueueRecipe one = site.Start().Queues;
+            QueueRecipe two = site.Start().Queues;
             await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
             LeasedMessage first = Assert.Single(
                 await one.DequeueAsync("q", 9, TimeSpan.Zero, expires ? TimeSpan.FromSeconds(2) : s_lease, s_never)
@@ -62,10 +63,10 @@ public sealed class QueueGroupTests
     [Theory]
     [InlineData(DeadLetterEffect.Continue)]
     [InlineData(DeadLetterEffect.Stop)]
-    public Task A_dead_letter_lets_its_group_go_on_or_stops_it_until_it_is_put_back(DeadLetterEffect effect) =>
+    public Task Dead_letter_unblocks_its_group_or_blocks_it_until_redriven_as_configured(DeadLetterEffect effect) =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect }, StateCondition.None, null, s_never);
             await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
@@ -91,10 +92,10 @@ public sealed class QueueGroupTests
     [InlineData("remove")]
     [InlineData("purge")]
     [InlineData("expire")]
-    public Task A_message_that_is_removed_holds_up_no_group(string how) =>
+    public Task Removed_message_does_not_block_its_group(string how) =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             string first = (await queues.EnqueueAsync("q", [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }], null, s_never))[
                 0
             ];
@@ -109,7 +110,7 @@ public sealed class QueueGroupTests
                     Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, s_never));
                     break;
                 default:
-                    // It may be delivered up to a second longer.
+                    // The TTL may end up to a second late.
                     await site.PassAsync(TimeSpan.FromSeconds(62));
                     break;
             }
@@ -119,13 +120,13 @@ public sealed class QueueGroupTests
             Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
         });
 
-    /// <summary>What is known of the queue when the caller comes does not matter: more than fits into a segment, and more than is looked for at once.</summary>
+    /// <summary>The group has more messages than one segment holds, and the reader starts with an empty cache.</summary>
     [Fact]
-    public Task A_long_queue_of_one_group_keeps_its_order_and_holds_up_no_other_group() =>
+    public Task Long_group_keeps_its_order_and_does_not_block_other_groups() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues writer = site.Start().Queues;
-            Queues reader = site.Start().Queues;
+            QueueRecipe writer = site.Start().Queues;
+            QueueRecipe reader = site.Start().Queues;
             for (int i = 0; i < 1_500; i += 100)
             {
                 await writer.EnqueueAsync("q", [.. Enumerable.Range(i, 100).Select(number => Message(number, "a"))], null, s_never);
@@ -143,12 +144,15 @@ public sealed class QueueGroupTests
             }
         });
 
-    /// <summary>Behind so many messages that wait for it nobody looks any further.</summary>
+    /// <summary>
+    /// The dequeue loop stops loading segments once it holds back 10,000 messages, so it must find the blocking message through the group's
+    /// znode.
+    /// </summary>
     [Fact]
-    public Task A_message_that_comes_back_behind_more_of_its_group_than_are_looked_at_is_found() =>
+    public Task Returned_message_is_found_behind_more_than_10000_messages_of_its_group() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", [Message(-1, "a")], null, s_never);
             LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
             for (int i = 0; i < 11_300; i += 100)
@@ -167,11 +171,11 @@ public sealed class QueueGroupTests
         });
 
     [Theory]
-    [InlineData("0-5-0-0123456789abcdef", true)]
-    [InlineData("0-5-7-0123456789abcdef", true)]
-    [InlineData("0-5-0-0123456789ABCDEF", false)]
-    [InlineData("0-5-0-0123", false)]
-    [InlineData("0-5-0-0123456789abcdef-1", false)]
+    [InlineData("0a1b2c3d-0-5-0-0123456789abcdef", true)]
+    [InlineData("0a1b2c3d-0-5-7-0123456789abcdef", true)]
+    [InlineData("0a1b2c3d-0-5-0-0123456789ABCDEF", false)]
+    [InlineData("0a1b2c3d-0-5-0-0123", false)]
+    [InlineData("0a1b2c3d-0-5-0-0123456789abcdef-1", false)]
     public void Names_of_grouped_messages_have_one_spelling(string text, bool isName) =>
         Assert.Equal(isName ? text : null, MessageName.Parse(text)?.ToString());
 

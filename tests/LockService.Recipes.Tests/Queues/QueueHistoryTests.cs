@@ -1,35 +1,37 @@
 using System.Collections.Concurrent;
 using System.Text;
+using LockService.Recipes.Queues;
 using LockService.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
 /// <summary>
-/// Producers and consumers on three instances, of which some die, give back, extend or acknowledge late, while connections break, instances are
-/// replaced or killed, and ZooKeeper restarts. What the clients saw must be what a queue can do (<see cref="QueueChecker"/>).
+/// Producers and consumers on three instances, with consumers that crash, nack, extend or acknowledge late. Meanwhile connections drop,
+/// instances are replaced or killed, and ZooKeeper restarts. <see cref="QueueChecker"/> validates the resulting history.
 /// </summary>
 public sealed class QueueHistoryTests(ITestOutputHelper output)
 {
     private const int Consumers = 4 * Site.Instances;
 
-    /// <summary>Messages that may wait for an acknowledgement before producers pause: consumers are slow on purpose, and all must be drained.</summary>
+    /// <summary>
+    /// Producers pause at this many unacknowledged messages, because the consumers are deliberately slow and must drain the queue at the
+    /// end.
+    /// </summary>
     private const int MaxWaiting = 150;
 
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, bool> _waiting = new();
 
-    /// <summary>With LOCKSERVICE_LONG=1 it takes four minutes, and is another one every time.</summary>
     [Fact]
-    public Task What_clients_saw_is_what_a_queue_can_do()
-    {
-        bool isLong = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1";
-        return isLong
-            ? RunAsync(TimeSpan.FromMinutes(4), Seeds.Draw(output.WriteLine))
-            : RunAsync(TimeSpan.FromSeconds(6), Seeds.Draw(output.WriteLine, 20_261));
-    }
+    public Task Random_faults_leave_a_valid_queue_history() => RunAsync(TimeSpan.FromSeconds(6), Seeds.Draw(output.WriteLine, 20_261));
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Four_minutes_of_random_faults_leave_a_valid_queue_history() =>
+        RunAsync(TimeSpan.FromMinutes(4), Seeds.Draw(output.WriteLine));
 
     private async Task RunAsync(TimeSpan duration, int seed)
     {
@@ -82,7 +84,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
 
             if (certain != true)
             {
-                // Perhaps it is never acknowledged.
+                // The message may not exist, and then it will never be acknowledged.
                 _waiting.TryRemove(body, out _);
             }
 
@@ -136,7 +138,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         switch (random.Next(12))
         {
             case 0:
-                // The consumer dies.
+                // Simulate a consumer that crashes.
                 return;
             case 1:
                 await Task.Delay(s_lease, TimeProvider.System);
@@ -191,7 +193,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         }
     }
 
-    /// <returns>True: it was done or refused. Null: it was not done. False: it is not known.</returns>
+    /// <returns>True if the call returned a result, null if it was not applied, and false if its outcome is unknown.</returns>
     private static async Task<bool?> TriedAsync(Func<Task> call)
     {
         try

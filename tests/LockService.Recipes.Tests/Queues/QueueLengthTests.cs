@@ -1,37 +1,39 @@
 using System.Collections.Concurrent;
 using System.Text;
-using LockService.Recipes.Queueing;
+using LockService.EmbeddedStore;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Cleanup;
+using LockService.Recipes.Queues.Storage;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>Queues longer than a segment. LOCKSERVICE_LONG=1 makes them 200,000 messages long.</summary>
-public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
+/// <summary>Queues longer than a segment.</summary>
+public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelper output, int length) : IClassFixture<ZooKeeperFixture>
 {
     private const int AtOnce = 100;
     private const int Consumers = 12;
 
     private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(10);
-    private static readonly int s_length = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 200_000 : 2_600;
 
     [Fact]
-    public async Task A_long_queue_leaves_in_order_though_all_but_its_head_is_unknown_here()
+    public async Task Long_queue_is_delivered_in_order_by_an_instance_with_an_empty_cache()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         await FillAsync(one);
         var delivered = new List<int>();
 
-        while (delivered.Count < s_length)
+        while (delivered.Count < length)
         {
             IReadOnlyList<LeasedMessage> messages = await two.Queues.DequeueAsync("q", AtOnce, TimeSpan.Zero, s_lease, s_never);
             Assert.NotEmpty(messages);
             delivered.AddRange(messages.Select(QueueTests.Number));
-            // Half of them stay on lease, and must not be looked at again and again.
+            // Half of the messages stay leased, and must not be scanned again by every dequeue.
             await two.Queues.AckAsync(
                 "q",
                 [.. messages.Where(message => QueueTests.Number(message) % 2 == 0).Select(message => message.LeaseId)],
@@ -39,9 +41,9 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             );
         }
 
-        Assert.Equal(Enumerable.Range(0, s_length), delivered);
+        Assert.Equal(Enumerable.Range(0, length), delivered);
         Assert.Empty(await two.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        Assert.True((await one.Queues.GetAsync("q", s_never)) is { Ready: 0 } state && state.Leased == s_length / 2);
+        Assert.True((await one.Queues.GetAsync("q", s_never)) is { Ready: 0 } state && state.Leased == length / 2);
     }
 
     [Fact]
@@ -51,13 +53,13 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         await FillAsync(instance);
         QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
 
-        NodeChildren segments = (await instance.Direct.GetChildrenAsync(tree.Shelf(Shelf.Messages)))!;
+        NodeChildren segments = (await instance.Direct.GetChildrenAsync(tree.Folder(QueueFolder.Messages)))!;
 
-        Assert.Equal((s_length + SegmentName.Size - 1) / SegmentName.Size, segments.Names.Count);
+        Assert.Equal((length + SegmentName.Size - 1) / SegmentName.Size, segments.Names.Count);
         foreach (string segment in segments.Names)
         {
             Assert.InRange(
-                (await instance.Direct.ExistsAsync($"{tree.Shelf(Shelf.Messages)}/{segment}"))!.Value.ChildCount,
+                (await instance.Direct.ExistsAsync($"{tree.Folder(QueueFolder.Messages)}/{segment}"))!.Value.ChildCount,
                 1,
                 SegmentName.Size
             );
@@ -65,37 +67,33 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task Segments_go_when_nothing_will_be_put_into_them_any_more_and_not_before()
+    public async Task Sweep_deletes_an_empty_segment_only_after_all_its_numbers_are_used()
     {
-        var options = new ZooKeeperServerOptions
-        {
-            SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "50" },
-        };
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
+        await using var server = new InMemoryTestServer(new EmbeddedStoreOptions { SweepInterval = TimeSpan.FromMilliseconds(100) });
         await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
         await EnqueueAndAcknowledgeAsync(instance, SegmentName.Size - 1);
         QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
         string[] current = ["messages/0-0", "deliveries/0-0", "returned/0-0"];
 
-        // ZooKeeper has looked for empty containers since.
+        // Wait for a pass of ZooKeeper's container cleanup, which must not delete the segments.
         await instance.Direct.CreateAsync("/container", default, CreateMode.Container);
         await instance.Direct.CreateAsync("/container/child", default, CreateMode.Persistent);
         await instance.Direct.DeleteAsync("/container/child");
         await Eventually.TrueAsync("the container is gone", async () => await instance.Direct.ExistsAsync("/container") is null);
-        await instance.Queues.SweepAsync(s_never);
+        await instance.Get<QueueSweep>().SweepAsync(s_never);
         Assert.Equal(current.Order(), await SegmentsAsync());
 
-        // One number is left in the first segment, and the next one begins.
+        // These two messages take the last number of the first segment and the first number of the next.
         await EnqueueAndAcknowledgeAsync(instance, 2);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(7), s_never);
-        await instance.Queues.SweepAsync(s_never);
+        await instance.Get<QueueSweep>().SweepAsync(s_never);
         Assert.Equal(["deliveries/0-1", "messages/0-1", "returned/0-1"], await SegmentsAsync());
         Assert.Equal(7, QueueTests.Number(Assert.Single(await instance.Queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never))));
 
         async Task<IEnumerable<string>> SegmentsAsync()
         {
             var found = new List<string>();
-            foreach (string shelf in Enum.GetValues<Shelf>().Select(tree.Shelf))
+            foreach (string shelf in Enum.GetValues<QueueFolder>().Select(tree.Folder))
             {
                 found.AddRange(
                     (await instance.Direct.GetChildrenAsync(shelf))!.Names.Select(name => $"{shelf[(tree.Backlog.Length + 1)..]}/{name}")
@@ -107,14 +105,14 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task A_segment_that_somebody_removed_is_made_again()
+    public async Task Segment_deleted_directly_in_ZooKeeper_is_recreated()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         for (int round = 0; round < 3; round++)
         {
             await EnqueueAndAcknowledgeAsync(instance, 1);
             QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
-            foreach (Shelf shelf in new[] { Shelf.Messages, Shelf.Deliveries, Shelf.Returned })
+            foreach (QueueFolder shelf in new[] { QueueFolder.Messages, QueueFolder.Deliveries, QueueFolder.Returned })
             {
                 await instance.Direct.DeleteAsync(tree.Segment(shelf, new SegmentName(0, 0)));
             }
@@ -122,14 +120,14 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task A_tail_that_is_not_ours_does_not_end_the_sweep_of_the_others()
+    public async Task Unreadable_tail_does_not_stop_the_sweep_of_other_queues()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await EnqueueAndAcknowledgeAsync(instance, 1);
         foreach (string data in new[] { "not ours", "null", "{\"next\":[]}", "{\"next\":null}" })
         {
             await instance.Direct.SetDataAsync((await instance.Queue.TreeAsync())!.Value.Tail, Encoding.ASCII.GetBytes(data), -1);
-            await instance.Queues.SweepAsync(s_never);
+            await instance.Get<QueueSweep>().SweepAsync(s_never);
         }
     }
 
@@ -145,7 +143,7 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             );
             for (int acknowledged = 0; acknowledged < some; acknowledged += messages.Count)
             {
-                // Some of them may not be back yet.
+                // Wait, because some of the messages may not be ready again yet.
                 messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.FromSeconds(20), s_lease, s_never);
                 Assert.NotEmpty(messages);
                 Assert.Empty(await instance.Queues.AckAsync("q", [.. messages.Select(message => message.LeaseId)], s_never));
@@ -165,7 +163,7 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
 
         async Task ConsumeAsync(int consumer)
         {
-            Queues queues = instances[consumer % instances.Length].Queues;
+            QueueRecipe queues = instances[consumer % instances.Length].Queues;
             while (await queues.DequeueAsync("q", 5, TimeSpan.Zero, s_lease, s_never) is { Count: > 0 } messages)
             {
                 foreach (LeasedMessage message in messages)
@@ -181,22 +179,22 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         await Eventually.CompletesAsync(
             "the queue is empty",
             Task.WhenAll(Enumerable.Range(0, Consumers).Select(ConsumeAsync)),
-            TimeSpan.FromMinutes(s_length / 1_000 + 1)
+            TimeSpan.FromMinutes(length / 1_000 + 1)
         );
 
-        Assert.Equal(Enumerable.Range(0, s_length), delivered.Select(message => message.Number).Order());
+        Assert.Equal(Enumerable.Range(0, length), delivered.Select(message => message.Number).Order());
         int[] order = [.. delivered.Select(message => message.Consumer)];
         int[] shares = [.. Enumerable.Range(0, Consumers).Select(consumer => order.Count(who => who == consumer))];
         int[] waits = [.. Enumerable.Range(0, Consumers).Select(consumer => LongestWait(order, consumer))];
         string figures = $"shares {string.Join(' ', shares)}, longest waits {string.Join(' ', waits)}";
         output.WriteLine(figures);
-        // The turn of an instance is about 110 messages, here and on a machine with ten times the work it can do; a consumer gets some in every third
-        // turn, and the longest waits seen are 380. Without turns they are up to 1,200, half of a short queue.
-        Assert.True(waits.Max() < Math.Max(1_000, s_length / 20), figures);
-        Assert.True(shares.Min() > s_length / Consumers / 4, figures);
+        // One instance's turn lasts about 110 messages, and a consumer is served in every third turn. The longest waits measured are 380
+        // messages, against up to 1,200 without turn taking.
+        Assert.True(waits.Max() < Math.Max(1_000, length / 20), figures);
+        Assert.True(shares.Min() > length / Consumers / 4, figures);
     }
 
-    /// <summary>The most messages that others got while a consumer got none.</summary>
+    /// <summary>The largest number of consecutive messages that went to other consumers.</summary>
     private static int LongestWait(int[] order, int consumer)
     {
         int[] own = [-1, .. Enumerable.Range(0, order.Length).Where(i => order[i] == consumer), order.Length];
@@ -204,7 +202,7 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task The_maximum_holds_exactly_for_producers_on_two_instances()
+    public async Task Maximum_length_is_exact_with_producers_on_two_instances()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -213,12 +211,12 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         bool[] taken = await Task.WhenAll(Enumerable.Range(0, 40).Select(i => TryEnqueueAsync((i % 2 == 0 ? one : two).Queues, i)));
 
         Assert.Equal(25, taken.Count(success => success));
-        Assert.Equal(25, await one.Queue.CountAsync(Shelf.Messages));
+        Assert.Equal(25, await one.Queue.CountAsync(QueueFolder.Messages));
     }
 
-    /// <summary>The tail tells how many messages the other instance has enqueued since the last count.</summary>
+    /// <summary>The tail shows how many messages the other instance has enqueued since the last count.</summary>
     [Fact]
-    public async Task What_another_instance_has_enqueued_since_the_last_count_counts()
+    public async Task Enqueues_of_another_instance_count_towards_the_maximum_length()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -230,11 +228,11 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         await one.Queues.EnqueueAsync("q", QueueTests.Bodies(9, 10), s_never);
         await Assert.ThrowsAsync<QueueFullException>(() => two.Queues.EnqueueAsync("q", QueueTests.Bodies(11), s_never));
 
-        Assert.Equal(10, await one.Queue.CountAsync(Shelf.Messages));
+        Assert.Equal(10, await one.Queue.CountAsync(QueueFolder.Messages));
     }
 
     [Fact]
-    public async Task Dead_letters_that_were_put_back_count_again()
+    public async Task Redriven_dead_letters_count_towards_the_maximum_length()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 3, MaxDeliveries = 1 }, StateCondition.None, null, s_never);
@@ -249,7 +247,7 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task A_removed_queue_leaves_nothing_behind()
+    public async Task Deleted_queue_leaves_no_znodes()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await FillAsync(instance);
@@ -264,19 +262,19 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     }
 
     [Fact]
-    public async Task What_a_crashed_instance_left_of_a_removed_queue_is_swept()
+    public async Task Sweep_finishes_the_deletion_of_a_queue_after_a_crash()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
         QueueTree tree = (await instance.Queue.TreeAsync())!.Value;
         await instance.Direct.CommitAsync(new Transaction().Delete(tree.Tail).Delete(tree.Pointer));
 
-        await instance.Queues.SweepAsync(s_never);
+        await instance.Get<QueueSweep>().SweepAsync(s_never);
 
         Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names);
     }
 
-    private static async Task<bool> TryEnqueueAsync(Queues queues, int number)
+    private static async Task<bool> TryEnqueueAsync(QueueRecipe queues, int number)
     {
         try
         {
@@ -289,12 +287,17 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         }
     }
 
-    private static async Task FillAsync(TestInstance instance)
+    private async Task FillAsync(TestInstance instance)
     {
         await instance.Queues.SetAsync("q", new QueueSettings { MaxLength = 1_000_000 }, StateCondition.None, null, s_never);
-        for (int i = 0; i < s_length; i += AtOnce)
+        for (int i = 0; i < length; i += AtOnce)
         {
             await instance.Queues.EnqueueAsync("q", QueueTests.Bodies([.. Enumerable.Range(i, AtOnce)]), s_never);
         }
     }
+
+    public sealed class ThreeSegments(ZooKeeperFixture zookeeper, ITestOutputHelper output) : QueueLengthTests(zookeeper, output, 2_600);
+
+    [Trait("Category", "Long")]
+    public sealed class FullSize(ZooKeeperFixture zookeeper, ITestOutputHelper output) : QueueLengthTests(zookeeper, output, 200_000);
 }

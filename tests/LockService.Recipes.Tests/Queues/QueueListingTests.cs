@@ -1,17 +1,18 @@
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>Which queues there are, page by page.</summary>
+/// <summary>Listing queues.</summary>
 public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Queues_are_listed_by_name_with_what_each_of_them_would_tell_by_itself()
+    public async Task List_shows_the_same_state_as_reading_each_queue()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -51,7 +52,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Pages_follow_each_other_without_gaps_and_what_is_no_queue_takes_no_room()
+    public async Task Pages_have_no_gaps_and_skip_entries_that_are_not_queues()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => instance.Queues.EnqueueAsync($"q{i:d2}", QueueTests.Bodies(i), s_never)));
@@ -78,7 +79,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_page_of_many_queues_takes_few_requests_however_many_there_are()
+    public async Task Page_of_many_queues_takes_few_requests()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         const int all = 1_000;
@@ -95,7 +96,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         Assert.All(page.Items, queue => Assert.Equal(1, queue.Ready));
         Assert.Equal("q599", page.Next);
         Assert.True(took[RequestKind.MultiRead].Count() <= 30, $"it took {took[RequestKind.MultiRead].Count()} reads");
-        // That of the oldest message: without its body.
+        // One stat read per queue finds the age of its oldest message without reading the body.
         Assert.Equal(page.Items.Count + 1, took[RequestKind.Exists].Count());
         Assert.Empty(took[RequestKind.GetChildren]);
         Assert.Empty(took[RequestKind.GetData]);

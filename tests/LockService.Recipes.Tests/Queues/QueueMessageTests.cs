@@ -1,10 +1,11 @@
+using LockService.Recipes.Queues;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>What operators see of messages, and do with them.</summary>
+/// <summary>An operator's view of messages and operations on them.</summary>
 public sealed class QueueMessageTests
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
@@ -12,10 +13,10 @@ public sealed class QueueMessageTests
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public Task A_message_remembers_its_last_five_deliveries_also_as_a_dead_letter() =>
+    public Task Message_keeps_its_last_five_deliveries_even_as_a_dead_letter() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 7 }, StateCondition.None, null, s_never);
             string id = (await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never))[0];
             for (int i = 1; i <= 7; i++)
@@ -44,19 +45,19 @@ public sealed class QueueMessageTests
                 dead.Deliveries.Select(delivery => (delivery.Owner, delivery.Ended, delivery.Reason))
             );
             Assert.Equal(dead.Deliveries.OrderBy(delivery => delivery.AtMs), dead.Deliveries);
-            // Put back it is as good as new, and still remembers.
+            // A redrive resets the delivery count but keeps the history.
             Assert.Equal(1, await queues.Messages.RedriveAsync("q", [id, "another"], 9, null, s_never));
             Assert.Equal(1, Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never)).DeliveryCount);
             Assert.Equal("reason 7", (await queues.Messages.FindAsync("q", id, s_never))!.Deliveries[^2].Reason);
         });
 
-    /// <summary>ZooKeeper refuses requests of more than 1 MiB, and closes the connection.</summary>
+    /// <summary>ZooKeeper closes the connection on a request of more than 1 MiB.</summary>
     [Fact]
-    public Task A_hundred_messages_are_given_back_with_the_longest_reasons_and_owners_again_and_again() =>
+    public Task Repeated_nack_of_100_messages_with_the_longest_reasons_and_owners_fits_in_a_transaction() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
-            // The name is in the node that tells of dead letters, with each letter escaped.
+            QueueRecipe queues = site.Start().Queues;
+            // The queue's name, with every character escaped, is part of the path of each dead-letter notice.
             string queue = string.Concat(Enumerable.Repeat("\U00020000", 50));
             await queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 6 }, StateCondition.None, null, s_never);
             await queues.EnqueueAsync(queue, QueueTests.Bodies([.. Enumerable.Range(0, 100)]), s_never);
@@ -82,10 +83,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_message_is_delivered_when_an_operator_wants_it() =>
+    public Task Operator_can_change_the_delay_of_a_message_unless_it_is_leased() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             QueueMessages messages = queues.Messages;
             string id = (await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never))[0];
             Assert.Equal((MessageChange.Done, id), await messages.ChangeAsync("q", id, TimeSpan.FromMinutes(5), null, null, s_never));
@@ -106,10 +107,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_message_with_another_priority_takes_its_history_along() =>
+    public Task Priority_change_keeps_the_history_and_group_of_a_message() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             IReadOnlyList<string> ids = await queues.EnqueueAsync(
                 "q",
                 [.. QueueTests.Bodies(1, 2, 3).Select(body => new NewMessage(body) { GroupId = $"{body.Length}" })],
@@ -128,16 +129,16 @@ public sealed class QueueMessageTests
                 (9, MessageState.Delayed, 1, "why", (string?)"1"),
                 (moved.Priority, moved.State, moved.DeliveryCount, moved.Deliveries[0].Reason, moved.GroupId)
             );
-            // Its group goes on waiting for it.
+            // The message still blocks its group.
             LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 3, TimeSpan.FromMinutes(2), s_lease, s_never));
             Assert.Equal((1, 2, id), (QueueTests.Number(next), next.DeliveryCount, next.MessageId));
         });
 
     [Fact]
-    public Task A_purge_removes_what_is_in_the_state_and_leaves_what_consumers_have() =>
+    public Task Purge_deletes_messages_in_the_given_state_and_keeps_leased_ones() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, s_never);
             await queues.EnqueueAsync("q", QueueTests.Bodies([.. Enumerable.Range(0, 100)]), s_never);
             await queues.EnqueueAsync("q", [new NewMessage(QueueTests.Bodies(100)[0]) { Delay = s_lease }], null, s_never);
@@ -155,10 +156,10 @@ public sealed class QueueMessageTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public Task A_purge_that_is_repeated_removes_nothing_more(int ready) =>
+    public Task Retried_purge_with_the_same_key_deletes_nothing_more(int ready) =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             var key = new KeyedRequest("test", "k", new byte[32]);
             await queues.EnqueueAsync(
                 "q",
@@ -175,19 +176,19 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_purge_that_is_cut_off_does_not_tell_that_nothing_was_done() =>
+    public Task Partly_applied_purge_reports_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Queues queues = site.Start(network: network).Queues;
-            Queues onlooker = site.Start().Queues;
+            QueueRecipe queues = site.Start(network: network).Queues;
+            QueueRecipe onlooker = site.Start().Queues;
             await queues.EnqueueAsync(
                 "q",
                 [.. Enumerable.Range(0, 10).Select(priority => new NewMessage(QueueTests.Bodies(priority)[0]) { Priority = priority })],
                 null,
                 s_never
             );
-            // Nothing else is read then: the first sweeps are over.
+            // Wait for the initial sweeps, so that the fault hits a read of the purge.
             await site.PassAsync(TimeSpan.FromSeconds(5));
             Task<long?> purge = queues.Messages.PurgeAsync("q", MessageState.Ready, null, s_never);
             await Eventually.TrueAsync("some are removed", async () => (await onlooker.GetAsync("q", s_never))!.Ready < 8);
@@ -200,10 +201,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_queue_can_be_paused_while_many_enqueue() =>
+    public Task Pause_is_not_starved_by_concurrent_enqueues() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", QueueTests.Bodies(0), s_never);
             bool ends = false;
             Task[] producers =
@@ -232,13 +233,13 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_paused_queue_takes_messages_and_hands_out_none_on_any_instance() =>
+    public Task Paused_queue_accepts_messages_and_delivers_none_on_any_instance() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues one = site.Start().Queues;
-            Queues two = site.Start().Queues;
+            QueueRecipe one = site.Start().Queues;
+            QueueRecipe two = site.Start().Queues;
             await two.EnqueueAsync("q", QueueTests.Bodies(1, 2, 3), s_never);
-            // From here on this instance knows what is ready, and needs not to look.
+            // After this dequeue the instance has the ready messages cached, and does not read before its next lease.
             Assert.Single(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
 
             Assert.True((await one.PauseAsync("q", pauses: true, null, s_never))!.IsPaused);
@@ -255,10 +256,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task Messages_come_back_later_each_time_up_to_a_limit() =>
+    public Task Redelivery_backoff_doubles_up_to_its_maximum() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             var settings = new QueueSettings { Backoff = TimeSpan.FromSeconds(10), MaxBackoff = TimeSpan.FromSeconds(30) };
             await queues.SetAsync("q", settings, StateCondition.None, null, s_never);
             await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never);
@@ -269,29 +270,30 @@ public sealed class QueueMessageTests
                 );
                 if (message.DeliveryCount != 2)
                 {
-                    // The second time its lease ends by itself.
+                    // The second delivery ends by lease expiry instead of a nack.
                     Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
                 }
 
                 TimeSpan began = site.Now;
+                await site.PassAsync(TimeSpan.FromSeconds(seconds - 0.5));
                 await Eventually.TrueAsync("it is ready", async () => await queues.GetAsync("q", s_never) is { Ready: 1 });
                 Assert.InRange((site.Now - began).TotalSeconds, seconds - 0.1, seconds + 2);
             }
         });
 
     [Fact]
-    public void A_queue_without_pauses_between_deliveries_has_none_after_a_thousand() =>
+    public void Zero_backoff_stays_zero_after_a_thousand_deliveries() =>
         Assert.Equal(TimeSpan.Zero, new QueueSettings().BackoffAfter(1_100));
 
     [Fact]
-    public Task A_message_that_is_given_back_heeds_settings_that_another_instance_has_made() =>
+    public Task Nack_uses_the_settings_written_by_another_instance() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues one = site.Start().Queues;
-            Queues two = site.Start().Queues;
+            QueueRecipe one = site.Start().Queues;
+            QueueRecipe two = site.Start().Queues;
             await one.EnqueueAsync("q", QueueTests.Bodies(1), s_never);
             LeasedMessage message = Assert.Single(await one.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-            // From then on the first instance does not follow the queue.
+            // Wait until the first instance has stopped watching the queue.
             await site.PassAsync(TimeSpan.FromSeconds(5));
             await two.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, s_never);
 
@@ -301,10 +303,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_key_keeps_others_out_though_its_message_gets_another_priority_again_and_again() =>
+    public Task Deduplication_key_follows_its_message_through_priority_changes() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync(
                 "q",
                 new QueueSettings { Deduplicate = DeduplicationScope.UntilAcked },
@@ -317,7 +319,7 @@ public sealed class QueueMessageTests
             foreach (int priority in (int[])[5, 9, 0])
             {
                 id = (await queues.Messages.ChangeAsync("q", id, null, priority, null, s_never)).MessageId;
-                // The sweep removes keys that hold no more.
+                // Let the sweep run, which deletes expired keys.
                 await site.PassAsync(TimeSpan.FromMinutes(2));
                 Assert.Equal(id, (await queues.EnqueueAsync("q", keyed, null, s_never))[0]);
             }
@@ -328,10 +330,10 @@ public sealed class QueueMessageTests
         });
 
     [Fact]
-    public Task A_key_keeps_others_out_until_its_message_is_done() =>
+    public Task Deduplication_key_rejects_duplicates_until_its_message_is_acknowledged_or_expired() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.SetAsync(
                 "q",
                 new QueueSettings { Deduplicate = DeduplicationScope.UntilAcked },
@@ -340,7 +342,7 @@ public sealed class QueueMessageTests
                 s_never
             );
             string first = await EnqueueAsync(TimeSpan.FromDays(1));
-            // Longer than the longest window, and than the sweeps need to remove keys.
+            // Longer than the maximum deduplication window plus a sweep interval.
             await site.PassAsync(TimeSpan.FromMinutes(70));
             Assert.Equal(first, await EnqueueAsync(null));
             LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
@@ -350,7 +352,7 @@ public sealed class QueueMessageTests
 
             string second = await EnqueueAsync(TimeSpan.FromSeconds(1));
             Assert.NotEqual(first, second);
-            // What has had its time is as good as done, also before it is removed.
+            // An expired message frees its key even before it is deleted.
             await site.PassAsync(TimeSpan.FromSeconds(1.1));
             Assert.NotEqual(second, await EnqueueAsync(null));
 

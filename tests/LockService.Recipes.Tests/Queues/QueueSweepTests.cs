@@ -1,39 +1,40 @@
 using System.Reflection;
 using System.Text;
+using LockService.Recipes.Queues;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>What the sweep of queues keeps in memory.</summary>
+/// <summary>The sweep must not leak memory for deleted queues.</summary>
 public sealed class QueueSweepTests
 {
     private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualSite).Assembly];
 
     [Fact]
-    public Task Nothing_is_kept_of_a_queue_that_is_gone() =>
+    public Task Deleted_queue_is_no_longer_referenced_in_memory() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
             await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
-            string life = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
+            string incarnation = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
             await site.PassAsync(TimeSpan.FromMinutes(1.1));
-            Assert.Contains(life, StringsIn(instance));
+            Assert.Contains(incarnation, StringsIn(instance));
 
             Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, default));
             await site.PassAsync(TimeSpan.FromMinutes(2.1));
 
-            Assert.DoesNotContain(life, StringsIn(instance));
+            Assert.DoesNotContain(incarnation, StringsIn(instance));
         });
 
-    /// <summary>All texts that can be reached from an object, and so stay in memory as long as it does.</summary>
+    /// <summary>All strings that are reachable from an object.</summary>
     private static HashSet<string> StringsIn(object root)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var left = new Stack<object>([root]);
         while (left.TryPop(out object? next))
         {
-            // The virtual clock knows the test and the server, which know all texts.
+            // Skip the test's own objects: through the virtual clock they lead to the server, which holds every path.
             if (
                 next is Pointer or MemberInfo or Module or Assembly or Thread
                 || s_others.Contains(next.GetType().Assembly)

@@ -1,10 +1,12 @@
 using System.Text;
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Cleanup;
+using LockService.Recipes.Queues.Storage;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
 public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
@@ -14,7 +16,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Messages_leave_in_the_order_they_came()
+    public async Task Messages_are_delivered_in_enqueue_order()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         IReadOnlyList<string> first = await instance.Queues.EnqueueAsync("q", Bodies(1, 2, 3), s_never);
@@ -29,7 +31,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task A_queue_that_nobody_has_used_is_empty()
+    public async Task Dequeue_from_a_missing_queue_is_empty_and_creates_nothing()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -39,7 +41,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task A_leased_message_is_hidden_from_everybody()
+    public async Task Leased_message_is_hidden_on_all_instances()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -51,7 +53,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task An_acknowledged_message_is_gone_and_leaves_nothing_behind()
+    public async Task Acknowledged_message_is_deleted_with_all_its_znodes()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -60,16 +62,16 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
 
         Assert.Empty(await two.Queues.AckAsync("q", [message.LeaseId], s_never));
 
-        Assert.Empty(await one.Queue.PathsAsync(Shelf.Messages));
-        Assert.Empty(await one.Queue.PathsAsync(Shelf.Deliveries));
+        Assert.Empty(await one.Queue.PathsAsync(QueueFolder.Messages));
+        Assert.Empty(await one.Queue.PathsAsync(QueueFolder.Deliveries));
         Assert.Equal([message.LeaseId], await one.Queues.AckAsync("q", [message.LeaseId], s_never));
     }
 
     [Fact]
-    public Task A_message_whose_lease_ends_comes_back_to_its_old_place() =>
+    public Task Message_with_an_expired_lease_returns_to_its_original_position() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", Bodies(1, 2), s_never);
             LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
             TimeSpan leased = site.Now;
@@ -84,26 +86,26 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         });
 
     [Fact]
-    public Task The_lease_that_has_ended_acknowledges_nothing_while_the_next_one_does() =>
+    public Task Expired_lease_cannot_acknowledge_but_the_next_lease_can() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", Bodies(1), s_never);
             LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
             LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
 
             Assert.Equal([early.LeaseId], await queues.AckAsync("q", [early.LeaseId, late.LeaseId], s_never));
             Assert.Equal(2, late.DeliveryCount);
-            Assert.Empty(await new QueueNodes(site.Observer, "q").PathsAsync(Shelf.Messages));
+            Assert.Empty(await new QueueNodes(site.Observer, "q").PathsAsync(QueueFolder.Messages));
         });
 
     [Theory]
     [InlineData("")]
     [InlineData("nonsense")]
-    [InlineData("00000000000000000000000000000000-0123456789abcdef-0-0")]
+    [InlineData("00000000000000000000000000000000-0123456789abcdef-00000000-0-0")]
     [InlineData("00000000000000000000000000000000-0123456789abcdef-00-0")]
     [InlineData("00000000000000000000000000000000-../../counters/-0-0")]
-    public async Task A_lease_that_never_was_is_lost(string leaseId)
+    public async Task Unknown_lease_id_is_reported_as_lost(string leaseId)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -111,7 +113,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task The_right_message_with_the_wrong_secret_acknowledges_nothing()
+    public async Task Lease_id_with_a_wrong_secret_acknowledges_nothing()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", Bodies(1), s_never);
@@ -125,7 +127,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_caller_that_waits_gets_a_message_that_another_instance_enqueues(bool queueExists)
+    public async Task Waiting_consumer_receives_a_message_enqueued_through_another_instance(bool queueExists)
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -141,7 +143,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task A_message_of_higher_priority_from_another_instance_goes_before_those_that_are_known_here()
+    public async Task Higher_priority_message_from_another_instance_overtakes_cached_messages()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -161,7 +163,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public async Task Callers_that_wait_are_served_in_order_of_arrival()
+    public async Task Waiting_consumers_are_served_in_arrival_order()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<IReadOnlyList<LeasedMessage>>[] waiting =
@@ -176,10 +178,10 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task A_caller_that_has_waited_long_enough_gets_nothing() =>
+    public Task Dequeue_returns_empty_on_timeout() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             TimeSpan came = site.Now;
 
             Assert.Empty(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
@@ -188,7 +190,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         });
 
     [Fact]
-    public async Task Draining_answers_those_who_wait()
+    public async Task Draining_fails_waiting_consumers_but_still_delivers_ready_messages()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never);
@@ -201,7 +203,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task The_leases_of_an_instance_that_is_gone_are_found_by_the_sweep_of_another() =>
+    public Task Sweep_expires_the_message_leases_of_a_dead_instance() =>
         Scenario.PlayAsync(async site =>
         {
             await using (Coordination dead = site.StartWithoutUpkeep())
@@ -213,11 +215,11 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
             await using Coordination other = site.StartWithoutUpkeep();
             var queue = new QueueNodes(site.Observer, "q");
 
-            await other.Queues.SweepAsync(s_never);
+            await other.Get<QueueSweep>().SweepAsync(s_never);
             TimeSpan found = site.Now;
 
-            string delivery = Assert.Single(await queue.PathsAsync(Shelf.Deliveries));
-            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(Shelf.Returned) == 1);
+            string delivery = Assert.Single(await queue.PathsAsync(QueueFolder.Deliveries));
+            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(QueueFolder.Returned) == 1);
             site.AssertTook(found, s_shortLease);
             Assert.Contains(
                 "Returned",
@@ -227,7 +229,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         });
 
     [Fact]
-    public async Task More_waiters_than_allowed_are_refused()
+    public async Task Waiters_beyond_the_limit_are_rejected()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         using var leaving = new CancellationTokenSource();
@@ -250,7 +252,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
 
     internal static int Number(LeasedMessage message) => int.Parse(message.Body.Span, System.Globalization.CultureInfo.InvariantCulture);
 
-    /// <summary>Leaves the queue with both its directories, and empty.</summary>
+    /// <summary>Creates the queue with its message and delivery segments, and leaves it empty.</summary>
     private static async Task EmptyAsync(TestInstance instance)
     {
         await instance.Queues.EnqueueAsync("q", Bodies(0), s_never);

@@ -1,9 +1,8 @@
-using System.Globalization;
-using System.Text;
-using LockService.Recipes.Queueing;
-using LockService.Recipes.Queueing.Backlog;
-using LockService.Recipes.Queueing.Deliveries;
-using LockService.Recipes.Store;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Store.Commit;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
@@ -11,21 +10,21 @@ using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>Delays and times to live do not depend on wall clocks, nor on the instance that began to time them.</summary>
+/// <summary>Delays and TTLs depend neither on wall clocks nor on the instance that started them.</summary>
 public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
-    /// <summary>How late delays and times to live may end, as docs/queues.md states: a second, and the time until an instance looks.</summary>
+    /// <summary>How late a delay or TTL may end: one second, as docs/guides/queues.md states, plus a timer tick.</summary>
     private static readonly TimeSpan s_late = TimeSpan.FromSeconds(1.1);
 
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public Task A_wall_clock_an_hour_off_changes_no_delay_and_no_time_to_live(int hours) =>
+    public Task Wall_clock_error_of_an_hour_affects_no_delay_or_ttl(int hours) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination right = site.Start();
@@ -44,7 +43,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
             IReadOnlyList<LeasedMessage> delayed = await right.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(2), s_lease, s_never);
 
-            // An hour early or late would be seen in each of them.
+            // An error of an hour in either direction would fail one of these assertions.
             Assert.Equal(1, QueueTests.Number(Assert.Single(delayed)));
             Assert.InRange(site.Now - begin, TimeSpan.FromSeconds(2), s_late + TimeSpan.FromSeconds(2));
             await site.PassAsync(s_late);
@@ -53,10 +52,10 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Delays_of_messages_that_were_removed_elsewhere_are_forgotten_and_the_others_end_in_time() =>
+    public Task Timers_of_messages_deleted_elsewhere_are_pruned_and_the_others_fire_on_time() =>
         Scenario.PlayAsync(async site =>
         {
-            (Coordination instance, Queues other) = (site.Start(), site.Start().Queues);
+            (Coordination instance, QueueRecipe other) = (site.Start(), site.Start().Queues);
             NewMessage[] hundred = [.. Enumerable.Range(0, 100).Select(i => Message(i) with { Delay = TimeSpan.FromHours(1) })];
             await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
             TimeSpan begin = site.Now;
@@ -65,16 +64,16 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             {
                 await instance.Queues.EnqueueAsync("q", hundred, null, s_never);
                 Assert.Equal(100, await other.Messages.PurgeAsync("q", MessageState.Delayed, null, s_never));
-                Assert.InRange(instance.Queueing.Delays.Count, 1, 1_100);
+                Assert.InRange(instance.Get<DelayTimers>().Count, 1, 1_100);
             }
 
             Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
-            // Had its delay been dropped, a sweep would have found it, and added a second.
+            // If this timer had been pruned, the sweep would have restored it with an extra second.
             Assert.Equal(240, (site.Now - begin).TotalSeconds, tolerance: 0.2);
         });
 
     [Fact]
-    public Task A_delay_goes_on_when_the_instance_that_timed_it_is_gone() =>
+    public Task Delay_ends_on_time_after_its_instance_has_stopped() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination gone = site.Start();
@@ -94,10 +93,10 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
     [Theory]
     [InlineData(0)]
     [InlineData(30)]
-    public Task A_delay_that_was_changed_ends_though_the_instance_that_knew_is_gone(int seconds) =>
+    public Task Changed_delay_takes_effect_after_the_instance_that_changed_it_has_stopped(int seconds) =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             string id = (await queues.EnqueueAsync("q", [Message(1) with { Delay = TimeSpan.FromDays(1) }], null, s_never))[0];
             Coordination gone = site.Start();
             Assert.Equal(
@@ -115,22 +114,22 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             Assert.Equal(1, (await queues.GetAsync("q", s_never))!.Ready);
         });
 
-    /// <summary>No instance sweeps here, which would find the lease again.</summary>
+    /// <summary>The instance runs without sweeps, which would start tracking the lease again and hide the bug.</summary>
     [Fact]
-    public Task A_lease_ends_though_its_instance_hears_late_how_the_one_before_ended() =>
+    public Task Late_commit_callback_for_the_previous_lease_does_not_stop_the_expiry_of_the_current_one() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination instance = site.StartWithoutUpkeep();
             await instance.Queues.EnqueueAsync("q", [Message(1)], null, s_never);
             LeasedMessage first = Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
             DeliveryId delivery = DeliveryId.Parse(first.LeaseId)!.Value;
-            var tree = new QueueTree(instance.Services.Options.Root, "q", delivery.Life);
+            var tree = new QueueTree(instance.Get<CoordinationOptions>().Root, "q", delivery.Incarnation);
             Assert.Empty(await instance.Queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
             Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), s_never));
 
-            var leased = new SeenDelivery(delivery.Message, 0, new DeliveryRecord { DeliveryCount = 1 });
-            var nacked = new DeliveryMove(leased, new DeliveryRecord { State = DeliveryState.Returned, DeliveryCount = 1 });
-            new DeliveryMoves(instance.Queueing, (_, _, _, _) => { }).TakeIn(tree, [nacked], new CommitResult(ErrorCode.Ok, -1, 1));
+            var leased = new VersionedDelivery(delivery.Message, 0, new DeliveryRecord { DeliveryCount = 1 });
+            var nacked = new DeliveryTransition(leased, new DeliveryRecord { State = DeliveryState.Returned, DeliveryCount = 1 });
+            instance.Get<DeliveryWriter>().OnCommitted(tree, [nacked], new CommitResult(ErrorCode.Ok, -1, 1));
 
             Assert.Equal(
                 3,
@@ -139,22 +138,24 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Messages_that_have_had_their_time_are_removed_though_no_caller_asks_for_them() =>
+    public Task Expired_message_is_deleted_without_any_dequeue() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", [Message(1) with { TimeToLive = TimeSpan.FromMilliseconds(100) }, Message(2)], null, s_never);
 
-            // Two sweeps: it may not be over at the first one.
+            // Allow two sweeps, because the TTL may not have expired at the first.
             await site.PassAsync(TimeSpan.FromMinutes(2));
 
-            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(Shelf.Messages));
+            Assert.Equal(1, await new QueueNodes(site.Observer, "q").CountAsync(QueueFolder.Messages));
             Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never))));
         });
 
-    /// <summary>All of them end in the belief that the segment is still there. No instance sweeps here.</summary>
+    /// <summary>
+    /// All the concurrent writes assume that the segment still exists. The instance runs without sweeps, which would hide a dropped timer.
+    /// </summary>
     [Fact]
-    public async Task Delays_that_end_together_end_all_though_the_segment_they_return_to_has_gone()
+    public async Task Simultaneous_delays_all_end_although_their_target_segment_was_deleted()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         instance.Time.Start(() => true);
@@ -170,7 +171,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             );
         }
 
-        await instance.Direct.DeleteAsync((await instance.Queue.TreeAsync())!.Value.Segment(Shelf.Returned, new SegmentName(0, 0)));
+        await instance.Direct.DeleteAsync((await instance.Queue.TreeAsync())!.Value.Segment(QueueFolder.Returned, new SegmentName(0, 0)));
 
         const int delays = 20;
         NewMessage[] delayed =
@@ -197,13 +198,13 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_key_that_is_removed_while_a_message_is_about_to_use_it_again_does_not_hold_the_message_up()
+    public async Task Enqueue_succeeds_when_its_expired_deduplication_key_is_deleted_concurrently()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         instance.Time.Start(() => true);
         NewMessage[] keyed = [Message(1) with { DeduplicationKey = "k" }];
         await instance.Queues.EnqueueAsync("q", keyed, null, s_never);
-        // The length is known from then on, so that the next thing to be read is the key.
+        // This caches the queue's length, so that the next read is that of the key.
         await instance.Queues.EnqueueAsync("q", [Message(2)], null, s_never);
         string keys = (await instance.Queue.TreeAsync())!.Value.Keys;
         string shard = $"{keys}/{Assert.Single((await instance.Direct.GetChildrenAsync(keys))!.Names)}";
@@ -228,73 +229,11 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
         Assert.Single(await Eventually.CompletesAsync("it is enqueued", enqueue));
         await answered;
-        Assert.Equal(3, await instance.Queue.CountAsync(Shelf.Messages));
+        Assert.Equal(3, await instance.Queue.CountAsync(QueueFolder.Messages));
     }
 
     [Fact]
-    public Task The_shared_time_goes_on_where_it_stopped_and_never_faster_than_time() =>
-        Scenario.PlayAsync(async site =>
-        {
-            await using Coordination one = site.StartWithoutUpkeep();
-            SharedClock time = one.Services.Time;
-            await one.Services.Sessions.ConnectedAsync(default);
-            await site.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
-            TimeSpan begin = site.Now;
-            time.Start(() => true);
-            await time.KnownAsync(default);
-            long known = time.Now;
-
-            await site.PassAsync(TimeSpan.FromMinutes(1));
-
-            Assert.InRange(known, 5_000_000, 5_000_000 + (site.Now - begin).TotalMilliseconds);
-            // It loses a millisecond with each reading, at most.
-            Assert.InRange(time.Now, 5_059_900, 5_000_000 + (site.Now - begin).TotalMilliseconds);
-            string written = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
-            Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
-        });
-
-    [Fact]
-    public Task An_instance_that_came_while_nobody_kept_the_time_does_not_stay_behind_the_others() =>
-        Scenario.PlayAsync(async site =>
-        {
-            await using Coordination one = site.StartWithoutUpkeep();
-            await using Coordination late = site.StartWithoutUpkeep();
-            one.Services.Time.Start(() => false);
-            await one.Services.Time.KnownAsync(default);
-            await site.PassAsync(TimeSpan.FromMinutes(1));
-
-            late.Services.Time.Start(() => true);
-            await late.Services.Time.KnownAsync(default);
-            await site.PassAsync(TimeSpan.FromSeconds(5));
-
-            Assert.InRange(one.Services.Time.Now, 60_000, site.Now.TotalMilliseconds);
-            Assert.InRange(Math.Abs(one.Services.Time.Now - late.Services.Time.Now), 0, SharedClock.MostApart.TotalMilliseconds);
-        });
-
-    [Fact]
-    public Task The_time_does_not_leap_when_an_instance_comes_back_that_was_cut_off() =>
-        Scenario.PlayAsync(async site =>
-        {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination away = site.StartWithoutUpkeep(network: network);
-            away.Services.Time.Start(() => true);
-            await away.Services.Time.KnownAsync(default);
-            network.Refuse(TimeSpan.FromSeconds(20));
-            network.Cut();
-            await site.PassAsync(TimeSpan.FromSeconds(10));
-            await using Coordination other = site.StartWithoutUpkeep();
-            other.Services.Time.Start(() => false);
-            await other.Services.Time.KnownAsync(default);
-            long known = other.Services.Time.Now;
-
-            await site.PassAsync(TimeSpan.FromSeconds(20));
-
-            Assert.InRange(other.Services.Time.Now - known, 19_000, 20_000 + SharedClock.MostApart.TotalMilliseconds);
-            Assert.InRange(Math.Abs(other.Services.Time.Now - away.Services.Time.Now), 0, SharedClock.MostApart.TotalMilliseconds);
-        });
-
-    [Fact]
-    public Task Whoever_is_being_served_when_an_instance_shuts_down_gets_his_message_and_who_waits_is_refused() =>
+    public Task Shutdown_completes_a_dequeue_in_flight_and_fails_a_waiting_one() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -314,7 +253,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
     private static NewMessage Message(int number) => new(QueueTests.Bodies(number)[0]);
 
-    /// <summary>A clock whose wall time is off, and whose monotonic time, as on another machine, began at another moment.</summary>
+    /// <summary>A clock with a wrong wall time and a different monotonic origin, as on another machine.</summary>
     internal sealed class WrongClock(TimeProvider right, TimeSpan offset) : TimeProvider
     {
         public override long TimestampFrequency => right.TimestampFrequency;

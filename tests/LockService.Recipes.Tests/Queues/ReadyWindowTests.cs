@@ -1,16 +1,20 @@
 using System.Runtime.CompilerServices;
-using LockService.Recipes.Queueing;
-using LockService.Recipes.Queueing.Backlog;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Reads;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Queues;
 
-/// <summary>A window of the test's own: what the instance does to the queue it knows only when it is told, like that of another instance.</summary>
+/// <summary>Tests a standalone window, which learns of the instance's writes only when the test reports them.</summary>
 public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task A_return_that_is_heard_of_after_it_was_read_hides_no_return_of_another_instance()
+    public async Task Local_return_reported_after_a_refresh_does_not_mask_a_return_by_another_instance()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), default);
@@ -19,7 +23,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         ReadyWindow window = await OpenAsync(instance);
         QueueTree tree = window.Tail!.Tree;
 
-        window.Returned(tree.Life, [], [], (await instance.Direct.ExistsAsync(tree.Returns))!.Value.ModifiedZxid);
+        window.Returned(tree.Incarnation, [], [], (await instance.Direct.ExistsAsync(tree.Returns))!.Value.ModifiedZxid);
         MessageName first = Assert.Single(await TakeAsync(instance, window)).Name;
         await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, null, default);
         await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
@@ -28,7 +32,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Bodies_are_not_kept_for_callers_that_do_not_come()
+    public async Task Queued_updates_do_not_retain_bodies_without_bound()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
@@ -45,24 +49,33 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     private static WeakReference Enqueued(ReadyWindow window, int number)
     {
         byte[] body = new byte[256 * 1024];
-        window.Enqueued(window.Tail!.Tree.Life, [new EnqueuedMessage(new MessageName(0, number, 0), body, null, TimeSpan.Zero, null)], 0);
+        window.Enqueued(
+            window.Tail!.Tree.Incarnation,
+            [new EnqueuedMessage(new MessageName(0, number, 0), body, null, TimeSpan.Zero, null)],
+            0
+        );
         return new WeakReference(body);
     }
 
     private static async Task<ReadyWindow> OpenAsync(TestInstance instance)
     {
-        var window = new ReadyWindow(new KnownQueue("q", instance.QueueServices), instance.QueueServices);
+        var window = new ReadyWindow(
+            new CachedQueue("q", instance.Store, instance.Get<BatchedReads>(), instance.Options),
+            instance.Get<TtlTimers>(),
+            instance.Get<BatchedReads>(),
+            instance.Time
+        );
         Assert.True(await window.RefreshAsync(instance.Sessions.Current, latest: true, default));
         return window;
     }
 
     private static async Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window)
     {
-        List<ReadyMessage> taken = window.Take(9, [], out int? toLoad);
+        List<ReadyMessage> taken = window.Take(9, out int? toLoad);
         while (toLoad is { } priority)
         {
             Assert.True(await window.LoadAsync(instance.Sessions.Current, priority, default));
-            taken.AddRange(window.Take(9, [], out toLoad));
+            taken.AddRange(window.Take(9, out toLoad));
         }
 
         return taken;

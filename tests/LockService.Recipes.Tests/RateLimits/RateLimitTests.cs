@@ -1,12 +1,15 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Store.Sweeping;
+using LockService.Recipes.Tests.Store;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.RateLimits;
 
 public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>So slow that nothing comes back during a test.</summary>
+    /// <summary>Refills so slowly that no token returns during a test.</summary>
     private static readonly TakeOptions s_slow = new()
     {
         Limit = 5,
@@ -21,22 +24,22 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task What_is_taken_through_one_instance_is_missing_at_the_other_and_a_refusal_takes_nothing()
+    public async Task Take_counts_on_all_instances_and_a_rejected_take_changes_nothing()
     {
-        RateLimits one = _instances.Start().RateLimits;
-        RateLimits two = _instances.Start().RateLimits;
+        RateLimitRecipe one = _instances.Start().RateLimits;
+        RateLimitRecipe two = _instances.Start().RateLimits;
 
         TakeResult first = await one.TakeAsync("mail", s_slow with { Cost = 3 }, null, default);
-        TakeResult refused = await two.TakeAsync("mail", s_slow with { Cost = 3 }, null, default);
+        TakeResult rejected = await two.TakeAsync("mail", s_slow with { Cost = 3 }, null, default);
         TakeResult looked = await two.TakeAsync("mail", s_slow with { Cost = 0 }, null, default);
         TakeResult last = await two.TakeAsync("mail", s_slow with { Cost = 2 }, null, default);
 
         Assert.Equal(
             [(true, 2L), (false, 2), (true, 2), (true, 0)],
-            new[] { first, refused, looked, last }.Select(taken => (taken.IsAllowed, taken.Remaining))
+            new[] { first, rejected, looked, last }.Select(taken => (taken.IsAllowed, taken.Remaining))
         );
         Assert.Equal(TimeSpan.Zero, first.RetryAfter);
-        Assert.InRange(refused.RetryAfter, TimeSpan.FromDays(5.9), TimeSpan.FromDays(6));
+        Assert.InRange(rejected.RetryAfter, TimeSpan.FromDays(5.9), TimeSpan.FromDays(6));
         Assert.InRange(last.Reset, TimeSpan.FromDays(29.9), TimeSpan.FromDays(30));
         Assert.Equal(
             ("mail", 5L, 0L),
@@ -47,9 +50,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Of_many_who_take_at_once_through_two_instances_no_more_succeed_than_there_are()
+    public async Task Concurrent_takes_through_two_instances_never_exceed_the_burst()
     {
-        RateLimits[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
+        RateLimitRecipe[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
         TakeOptions options = s_slow with { Limit = 100, Burst = 100 };
 
         TakeResult[] taken = await Task.WhenAll(Enumerable.Range(0, 400).Select(i => all[i % 2].TakeAsync("hot", options, null, default)));
@@ -57,13 +60,13 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal(100, taken.Count(one => one.IsAllowed));
     }
 
-    /// <summary>The new node has the version that the other instance remembers of the old one.</summary>
+    /// <summary>The ABA problem: the re-created znode has the version that the other instance has cached for the old one.</summary>
     [Fact]
-    public async Task What_is_taken_from_a_limit_that_was_forgotten_meanwhile_is_missing_at_an_instance_that_remembers_it()
+    public async Task Instance_with_a_cached_state_notices_that_the_limit_was_swept_and_recreated()
     {
-        RateLimits one = _instances.Start().RateLimits;
+        RateLimitRecipe one = _instances.Start().RateLimits;
         Coordination other = _instances.Start();
-        RateLimits two = other.RateLimits;
+        RateLimitRecipe two = other.RateLimits;
         await one.TakeAsync(
             "mail",
             new TakeOptions
@@ -75,9 +78,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             null,
             default
         );
-        await Eventually.TrueAsync("it is forgotten", async () =>
+        await Eventually.TrueAsync("the limit is swept", async () =>
         {
-            await other.Services.Sweeps.RunAsync(default);
+            await other.Get<Sweeps>().RunAsync(default);
             return await _instances.Observer.ExistsAsync("/lockservice/rate-limits/mail") is null;
         });
 
@@ -87,9 +90,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Who_waits_is_served_in_the_order_in_which_he_came()
+    public async Task Waiters_are_served_in_arrival_order_across_instances()
     {
-        RateLimits[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
+        RateLimitRecipe[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
         var options = new TakeOptions
         {
             Limit = 1,
@@ -105,7 +108,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         {
             long before = (await all[0].GetAsync("slow", default))!.Reset.Ticks;
             waiting.Add(NoteAsync(i));
-            await Eventually.TrueAsync("its place is taken", async () =>
+            await Eventually.TrueAsync("the tokens are reserved", async () =>
                 (await all[0].GetAsync("slow", default))!.Reset.Ticks > before || served.Contains(i)
             );
         }
@@ -124,9 +127,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Who_leaves_while_he_waits_gives_back_what_he_took_unless_he_may_ask_again()
+    public async Task Cancelled_waiter_gives_back_its_reservation_unless_it_has_an_idempotency_key()
     {
-        RateLimits limits = _instances.Start().RateLimits;
+        RateLimitRecipe limits = _instances.Start().RateLimits;
         TakeOptions patient = new()
         {
             Limit = 1,
@@ -150,9 +153,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Whoever_leaves_in_front_of_others_lets_nobody_have_his_turn_at_the_same_time_as_they()
+    public async Task Cancelled_waiter_keeps_its_reservation_if_another_waiter_is_behind_it()
     {
-        RateLimits limits = _instances.Start().RateLimits;
+        RateLimitRecipe limits = _instances.Start().RateLimits;
         TakeOptions patient = new()
         {
             Limit = 1,
@@ -171,7 +174,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
 
-        // The next one comes behind the second, who knows already when it is his turn.
+        // The second waiter keeps its due time, so a new request must queue behind it.
         Assert.True((await limits.GetAsync("a", default))!.Reset > TimeSpan.FromMinutes(11));
         await staying.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
@@ -179,9 +182,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task What_is_left_above_a_smaller_burst_is_there_again_for_a_larger_one()
+    public async Task Take_with_a_smaller_burst_does_not_discard_the_tokens_of_a_larger_one()
     {
-        RateLimits limits = _instances.Start().RateLimits;
+        RateLimitRecipe limits = _instances.Start().RateLimits;
         TakeOptions large = s_slow with { Limit = 100, Burst = 100 };
         long[] bursts = [100, 10, 10, 50, 5, 100];
 
@@ -195,31 +198,46 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Several_limits_are_taken_from_together_or_not_at_all()
+    public async Task Take_from_several_limits_is_all_or_nothing()
     {
-        RateLimits one = _instances.Start().RateLimits;
-        RateLimits two = _instances.Start().RateLimits;
+        RateLimitRecipe one = _instances.Start().RateLimits;
+        RateLimitRecipe two = _instances.Start().RateLimits;
         await two.TakeAsync("b", s_slow with { Cost = 4 }, null, default);
 
         IReadOnlyList<TakeResult> taken = await one.TakeAllAsync([("b", s_slow), ("a", s_slow with { Cost = 2 })], null, default);
-        IReadOnlyList<TakeResult> refused = await two.TakeAllAsync([("a", s_slow), ("b", s_slow)], null, default);
+        IReadOnlyList<TakeResult> rejected = await two.TakeAllAsync([("a", s_slow), ("b", s_slow)], null, default);
         TakeOptions none = s_slow with { Cost = 0 };
         IReadOnlyList<TakeResult> looked = await two.TakeAllAsync([("a", none), ("b", none)], null, default);
 
         Assert.Equal([("b", true, 0L), ("a", true, 3)], taken.Select(limit => (limit.Name, limit.IsAllowed, limit.Remaining)));
-        Assert.Equal([("a", true, 3L), ("b", false, 0)], refused.Select(limit => (limit.Name, limit.IsAllowed, limit.Remaining)));
+        Assert.Equal([("a", true, 3L), ("b", false, 0)], rejected.Select(limit => (limit.Name, limit.IsAllowed, limit.Remaining)));
         Assert.Equal([3L, 0], looked.Select(limit => limit.Remaining));
         Assert.Equal(3, (await one.GetAsync("a", default))!.Remaining);
     }
 
     [Fact]
-    public async Task Those_who_take_from_several_limits_in_different_orders_never_wait_for_each_other()
+    public async Task Take_from_several_limits_does_not_wait_for_an_overdrawn_limit_that_it_only_reads()
     {
-        RateLimits[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
+        RateLimitRecipe limits = _instances.Start().RateLimits;
+        var monthly = new TakeOptions { Limit = 5, Window = TimeSpan.FromDays(30) };
+        await limits.TakeAsync("overdrawn", monthly with { Cost = 5 }, null, default);
+
+        IReadOnlyList<TakeResult> results = await Eventually.CompletesAsync(
+            "the take returns",
+            limits.TakeAllAsync([("other", monthly), ("overdrawn", monthly with { Limit = 1, Cost = 0 })], null, default)
+        );
+
+        Assert.Equal([(true, 4L), (true, 0L)], results.Select(result => (result.IsAllowed, result.Remaining)));
+    }
+
+    [Fact]
+    public async Task Takes_that_name_the_same_limits_in_different_orders_do_not_deadlock()
+    {
+        RateLimitRecipe[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
         TakeOptions options = s_slow with { Limit = 60, Burst = 60 };
 
         IReadOnlyList<TakeResult>[] taken = await Eventually.CompletesAsync(
-            "all are answered",
+            "all takes complete",
             Task.WhenAll(
                 Enumerable
                     .Range(0, 60)
@@ -240,7 +258,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Any_window_has_at_most_the_limit_and_the_burst(int seed)
+    public void Token_bucket_grants_at_most_limit_plus_burst_in_any_window(int seed)
     {
         var random = new Random(seed);
         var options = new TakeOptions
@@ -250,15 +268,15 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Window = TimeSpan.FromMilliseconds(random.Next(100, 5_000)),
         };
         var granted = new Queue<(long At, long Cost)>();
-        RateLimitLevel? level = null;
+        RateLimit? level = null;
         long now = 0;
         long within = 0;
         for (int i = 0; i < 20_000; i++)
         {
             now += random.Next(4) == 0 ? random.Next(500) : random.Next(3);
             TakeOptions taking = options with { Cost = random.Next(1, 6) };
-            // Instances' clocks are a little behind one another.
-            Applied<RateLimitLevel?, TakeOutcome> taken = taking.ApplyTo(level, now - random.Next(2));
+            // The clocks of the instances differ slightly.
+            Decision<RateLimit?, TakeOutcome> taken = taking.ApplyTo(level, new RateLimitTime(now - random.Next(2), 0));
             if (taken.IsEffective)
             {
                 level = taken.Content;

@@ -1,15 +1,19 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Store.Sweeping;
+using LockService.Recipes.Tests.Store;
 using LockService.Simulation.Scenarios;
+using LockService.Testing.Histories;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.RateLimits;
 
-/// <summary>Rate limits for which callers wait: in virtual time.</summary>
+/// <summary>Waiting for rate limits, and faults of the instances, in virtual time.</summary>
 public sealed class RateLimitTimeTests
 {
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(2);
 
-    /// <summary>Two come each two seconds.</summary>
+    /// <summary>Two tokens per two seconds.</summary>
     private static readonly TakeOptions s_two = new()
     {
         Limit = 2,
@@ -21,11 +25,11 @@ public sealed class RateLimitTimeTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public Task After_a_removal_those_who_wait_are_served_sooner_and_never_more_than_the_limit_and_the_burst(int cost) =>
+    public Task Reset_serves_waiters_earlier_in_order_and_within_limit_plus_burst(int cost) =>
         Scenario.PlayAsync(async site =>
         {
-            RateLimits one = site.Start().RateLimits;
-            RateLimits two = site.Start().RateLimits;
+            RateLimitRecipe one = site.Start().RateLimits;
+            RateLimitRecipe two = site.Start().RateLimits;
             TakeOptions options = s_two with { Cost = cost };
             await one.TakeAsync("a", s_two with { Cost = 2 }, null, default);
             var granted = new List<(TimeSpan At, string Who)>();
@@ -48,7 +52,7 @@ public sealed class RateLimitTimeTests
             );
             site.AssertTook(removed, s_window * ((5 * cost) - 2) / 2);
 
-            async Task TakeAsync(RateLimits limits, string who)
+            async Task TakeAsync(RateLimitRecipe limits, string who)
             {
                 Assert.True((await limits.TakeAsync("a", options, null, default)).IsAllowed);
                 granted.Add((site.Now, who));
@@ -56,11 +60,11 @@ public sealed class RateLimitTimeTests
         });
 
     [Fact]
-    public Task Whoever_waits_has_his_turn_in_time_although_ZooKeeper_is_away() =>
+    public Task Waiter_is_served_on_time_while_ZooKeeper_is_unavailable() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            RateLimits limits = site.Start(network: network).RateLimits;
+            RateLimitRecipe limits = site.Start(network: network).RateLimits;
             await limits.GetAsync("a", default);
             TimeSpan begin = site.Now;
             await limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
@@ -75,10 +79,10 @@ public sealed class RateLimitTimeTests
         });
 
     [Fact]
-    public Task A_repeated_request_that_waits_hears_of_a_removal_between_the_two() =>
+    public Task Retry_with_the_same_key_notices_a_reset_that_happened_while_disconnected() =>
         Scenario.PlayAsync(async site =>
         {
-            RateLimits limits = site.Start().RateLimits;
+            RateLimitRecipe limits = site.Start().RateLimits;
             await limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
             using var leaving = new CancellationTokenSource();
             Task<TakeResult> first = limits.TakeAsync("a", s_two with { Cost = 2 }, IdempotentRequestsTests.Request("k"), leaving.Token);
@@ -94,10 +98,10 @@ public sealed class RateLimitTimeTests
         });
 
     [Fact]
-    public Task Whoever_has_waited_is_told_how_long_it_takes_from_now_on_until_the_limit_is_full() =>
+    public Task Reset_time_in_a_waiters_result_counts_from_the_response() =>
         Scenario.PlayAsync(async site =>
         {
-            RateLimits limits = site.Start().RateLimits;
+            RateLimitRecipe limits = site.Start().RateLimits;
             TakeOptions options = new()
             {
                 Limit = 1,
@@ -113,13 +117,70 @@ public sealed class RateLimitTimeTests
             Assert.InRange((await limits.GetAsync("a", default))!.Reset, TimeSpan.FromSeconds(0.9), TimeSpan.FromSeconds(1));
         });
 
-    /// <summary>Callers with random costs wait, and the limit is refilled now and then: from each refill on the promise holds anew.</summary>
+    /// <summary>The offset varies how old the written time is when the instance returns.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(250)]
+    [InlineData(500)]
+    public Task Instance_that_returns_from_a_partition_grants_no_more_than_limit_plus_burst(int offsetMs) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination[] instances = [site.Start(), site.Start(), site.Start(network: network)];
+            await Task.WhenAll(instances.Select(instance => instance.RateLimits.GetAsync("a", default)));
+            var options = new TakeOptions
+            {
+                Limit = 6,
+                Burst = 3,
+                Window = s_window,
+            };
+            network.Refuse(TimeSpan.FromMilliseconds(13_000 + offsetMs));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromSeconds(12));
+
+            var grants = new List<RateLimitGrant>();
+            while (site.Now < TimeSpan.FromSeconds(20))
+            {
+                TimeSpan asked = site.Now;
+                if (instances[2].Status.Connected && (await instances[2].RateLimits.TakeAsync("a", options, null, default)).IsAllowed)
+                {
+                    grants.Add(new RateLimitGrant(asked, site.Now, 1));
+                }
+
+                await site.PassAsync(TimeSpan.FromMilliseconds(10));
+            }
+
+            Assert.InRange(grants.Count, 12, 30);
+            Assert.Empty(
+                RateLimitChecker.Check(grants, new RateLimitTerms(6, s_window, 3), drift: 0, TimeSpan.FromMilliseconds(10)).Violations
+            );
+        });
+
+    [Fact]
+    public Task Sweep_keeps_an_hourly_count_after_a_take_with_a_shorter_window() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
+            await instance.RateLimits.TakeAsync("a", hourly with { Cost = 3 }, null, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1.2));
+            Assert.True(
+                (await instance.RateLimits.TakeAsync("a", new() { Limit = 10, Window = TimeSpan.FromSeconds(1) }, null, default)).IsAllowed
+            );
+
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            await instance.Get<Sweeps>().RunAsync(default);
+
+            Assert.False((await instance.RateLimits.TakeAsync("a", hourly, null, default)).IsAllowed);
+        });
+
+    /// <summary>Waiters have random costs, and the limit is reset once in each round.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void From_a_removal_on_any_window_has_at_most_the_limit_and_the_burst(int seed)
+    public void Any_window_after_a_reset_grants_at_most_limit_plus_burst(int seed)
     {
         var random = new Random(seed);
         for (int round = 0; round < 2_000; round++)
@@ -134,20 +195,20 @@ public sealed class RateLimitTimeTests
                 Wait = TimeSpan.FromMinutes(10),
             };
             long now = 0;
-            RateLimitLevel? level = null;
+            RateLimit? level = null;
             var taken = new List<(TakeOutcome Outcome, long Cost)>();
             long removed = 0;
             for (int i = 0; i < 40; i++)
             {
                 now += random.Next(300);
-                if (i == 20 && level!.Later(now, level.Figures) is { IsWaitedFor: true } present)
+                if (i == 20 && level!.Reset(new RateLimitTime(now, 0)) is { } reset)
                 {
                     taken.RemoveAll(one => one.Outcome.DueAt <= now);
-                    (level, removed) = (present.GivenBack(long.MaxValue), now);
+                    (level, removed) = (reset, now);
                 }
 
                 TakeOptions taking = options with { Cost = unit * random.Next(1, most + 1) };
-                Applied<RateLimitLevel?, TakeOutcome> applied = taking.ApplyTo(level, now);
+                Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(level, new RateLimitTime(now, 0));
                 if (applied.IsEffective)
                 {
                     level = applied.Content;
@@ -155,8 +216,8 @@ public sealed class RateLimitTimeTests
                 }
             }
 
-            // Whose turn would have been before the removal has it then.
-            (long At, long Cost)[] granted = [.. taken.Select(one => (Math.Max(one.Outcome.DueAtIn(level!), removed), one.Cost))];
+            // A reservation that moves to before the reset is served at the reset.
+            (long At, long Cost)[] granted = [.. taken.Select(one => (Math.Max(one.Outcome.DueAtIn(level!.Meters[0]), removed), one.Cost))];
             foreach (long from in granted.Select(grant => grant.At))
             {
                 long within = granted

@@ -1,14 +1,16 @@
+using System.Text;
+using LockService.Recipes.Semaphores;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Semaphores;
 
 public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(2);
     private Instances _instances = null!;
-    private Semaphores _one = null!;
-    private Semaphores _two = null!;
+    private SemaphoreRecipe _one = null!;
+    private SemaphoreRecipe _two = null!;
 
     public async Task InitializeAsync()
     {
@@ -19,7 +21,7 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Each_holder_is_told_which_members_it_has_for_itself()
+    public async Task Each_holder_is_assigned_distinct_members()
     {
         SemaphoreState set = await SetAsync("gpu-0", "gpu-1", "gpu-2");
         Assert.Equal((3, 3), (set.Limit, set.Available));
@@ -31,18 +33,18 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Assert.Equal([two.Members, one.Members], state.Holders.Select(holder => holder.Members));
         Assert.Equal(two.Members, (await _two.RenewAsync("p", two.LeaseId, null, null, default))!.Members);
 
-        // Through an instance that does not know them.
+        // Release through the instance that did not grant the lease.
         Assert.True(await _two.ReleaseAsync("p", two.LeaseId, null));
         Assert.Equal(2, (await _one.GetAsync("p", default))!.Available);
         Assert.Equal(two.Members, (await GrantedAsync(_two, 2)).Members);
     }
 
     [Fact]
-    public async Task A_member_that_comes_back_is_given_to_the_next_one_under_a_higher_token()
+    public async Task Released_member_goes_to_the_next_waiter_with_a_higher_token()
     {
         await SetAsync("a");
         PermitGrant held = await GrantedAsync(_one, 1);
-        foreach (Semaphores next in (Semaphores[])[_one, _two, _one])
+        foreach (SemaphoreRecipe next in (SemaphoreRecipe[])[_one, _two, _one])
         {
             Task<PermitResult> waiting = next.AcquireAsync("p", SemaphoreTests.Permits(wait: s_long), default);
             await Eventually.TrueAsync("it waits", async () => (await _one.GetAsync("p", default))!.QueueLength == 1);
@@ -57,7 +59,7 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task A_member_that_was_taken_takenwhile_held_is_not_given_again_and_the_free_ones_are()
+    public async Task Member_removed_from_the_pool_while_held_is_not_granted_again()
     {
         await SetAsync("a", "b");
         PermitGrant[] held = [await GrantedAsync(_one, 1), await GrantedAsync(_two, 1)];
@@ -68,7 +70,7 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         await Eventually.TrueAsync("all wait", async () => (await _one.GetAsync("p", default))!.QueueLength == 3);
 
         await SetAsync("b", "c", "d");
-        await Eventually.TrueAsync("the free ones are given", () => waiting.Count(one => one.IsCompleted) == 2);
+        await Eventually.TrueAsync("the free members are granted", () => waiting.Count(one => one.IsCompleted) == 2);
         Assert.True(await _one.ReleaseAsync("p", held.Single(one => one.Members![0] == "a").LeaseId, null));
         Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("p", SemaphoreTests.Permits(), default));
         Assert.Equal(2, waiting.Count(one => one.IsCompleted));
@@ -79,7 +81,7 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public async Task M3_no_member_is_ever_given_to_two_holders_and_its_tokens_rise()
+    public async Task Member_never_has_two_holders_and_its_tokens_increase()
     {
         const int clients = 16;
         await SetAsync("a", "b", "c", "d", "e");
@@ -127,14 +129,16 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Assert.Empty((await _instances.Observer.QueueAsync("p", "semaphores")).Holders);
     }
 
-    [Fact]
-    public async Task All_members_of_the_largest_pool_can_be_had_at_once()
+    /// <summary>JSON encoders write some characters with up to six times their size.</summary>
+    [Theory]
+    [InlineData("m")]
+    [InlineData("+")]
+    [InlineData("\U0001F600")]
+    public async Task Largest_pool_can_be_acquired_in_one_request(string character)
     {
         string name = new('p', ResourceName.MaxLength);
-        string[] members =
-        [
-            .. Enumerable.Range(0, SemaphoreSettings.MaxMembers).Select(number => $"{number}-".PadRight(ResourceName.MaxLength, 'm')),
-        ];
+        string padding = string.Concat(Enumerable.Repeat(character, (ResourceName.MaxLength - 4) / Encoding.UTF8.GetByteCount(character)));
+        string[] members = [.. Enumerable.Range(0, SemaphoreSettings.MaxMembers).Select(number => $"{number:000}-{padding}")];
         await _one.SetAsync(name, new SemaphoreSettings(members.Length, members), StateCondition.None, null, default);
 
         PermitGrant all = await SemaphoreTests.GrantedAsync(_one.AcquireAsync(name, SemaphoreTests.Permits(members.Length), default));
@@ -148,6 +152,6 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     private async Task<SemaphoreState> SetAsync(params string[] members) =>
         (await _two.SetAsync("p", new SemaphoreSettings(members.Length, members), StateCondition.None, null, default))!;
 
-    private static Task<PermitGrant> GrantedAsync(Semaphores service, int members) =>
+    private static Task<PermitGrant> GrantedAsync(SemaphoreRecipe service, int members) =>
         SemaphoreTests.GrantedAsync(service.AcquireAsync("p", SemaphoreTests.Permits(members), default));
 }

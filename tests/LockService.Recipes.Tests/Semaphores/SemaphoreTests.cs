@@ -1,14 +1,17 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Tests.Store;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Semaphores;
 
 public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(2);
     private Instances _instances = null!;
-    private Semaphores _one = null!;
-    private Semaphores _two = null!;
+    private SemaphoreRecipe _one = null!;
+    private SemaphoreRecipe _two = null!;
 
     public async Task InitializeAsync()
     {
@@ -19,7 +22,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task There_are_as_many_holders_as_permits_and_the_next_caller_is_told_who_they_are()
+    public async Task Acquire_beyond_the_limit_is_rejected_with_the_current_holders()
     {
         PermitGrant first = await GrantedAsync(_one.AcquireAsync("s", Permits(2, limit: 3), default));
         PermitGrant second = await GrantedAsync(_two.AcquireAsync("s", Permits(), default));
@@ -38,13 +41,13 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Its_first_user_says_how_many_permits_there_are_for_as_long_as_anybody_uses_them()
+    public async Task Implicit_semaphore_keeps_the_limit_of_its_first_acquire_while_it_is_in_use()
     {
         Assert.IsType<PermitResult.NotFound>(await _one.AcquireAsync("s", Permits(), default));
         PermitGrant grant = await GrantedAsync(_one.AcquireAsync("s", Permits(limit: 2), default));
 
-        Assert.Equal(new PermitResult.Misfit(2, IsTooMany: false), await _two.AcquireAsync("s", Permits(limit: 3), default));
-        Assert.Equal(new PermitResult.Misfit(2, IsTooMany: true), await _two.AcquireAsync("s", Permits(3, wait: s_long), default));
+        Assert.Equal(new PermitResult.LimitConflict(2, IsTooMany: false), await _two.AcquireAsync("s", Permits(limit: 3), default));
+        Assert.Equal(new PermitResult.LimitConflict(2, IsTooMany: true), await _two.AcquireAsync("s", Permits(3, wait: s_long), default));
         Assert.Null((await _two.GetAsync("s", default))!.Version);
         Assert.True(await _two.ReleaseAsync("s", grant.LeaseId, null));
 
@@ -54,7 +57,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task What_somebody_has_set_stays_and_is_changed_on_conditions()
+    public async Task Explicit_semaphore_persists_and_honours_preconditions()
     {
         Assert.Null(await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: true), null, default));
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: false), null, default))!;
@@ -73,13 +76,13 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             (5, 5, changed.Version),
             ((await _one.GetAsync("s", default))!.Limit, changed.Available, (await _one.GetAsync("s", default))!.Version)
         );
-        Assert.Equal(new PermitResult.Misfit(5, IsTooMany: false), await _one.AcquireAsync("s", Permits(limit: 2), default));
+        Assert.Equal(new PermitResult.LimitConflict(5, IsTooMany: false), await _one.AcquireAsync("s", Permits(limit: 2), default));
         Page<SemaphoreState> page = await _one.ListAsync("", "", 10, default);
         Assert.Equal(["s"], page.Items.Select(one => one.Name));
     }
 
     [Fact]
-    public async Task M5_a_large_request_is_not_overtaken_by_small_ones_and_none_that_fits_waits()
+    public async Task Large_request_is_not_overtaken_and_every_request_that_fits_is_granted()
     {
         await _one.SetAsync("s", new SemaphoreSettings(4), StateCondition.None, null, default);
         PermitGrant[] held =
@@ -98,7 +101,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         Assert.True(await _one.ReleaseAsync("s", held[1].LeaseId, null));
         Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("s", Permits(), default));
-        Assert.False(large.IsCompleted || small.Any(one => one.IsCompleted), "there is no room for the large one, and so for nobody");
+        Assert.False(large.IsCompleted || small.Any(one => one.IsCompleted), "the large request does not fit and blocks the others");
 
         Assert.True(await _two.ReleaseAsync("s", held[0].LeaseId, null));
         PermitGrant served = await GrantedAsync(large);
@@ -109,11 +112,11 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await Task.WhenAll(small.Select(GrantedAsync));
     }
 
-    /// <summary>Each lost wake-up would cost five seconds, and all of them more than the test has.</summary>
+    /// <summary>A missed notification would delay a waiter until its next poll, and twelve such delays would time the test out.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task M4_whichever_holder_leaves_somebody_who_waits_hears_of_it(bool elsewhere)
+    public async Task Every_release_wakes_one_waiter(bool elsewhere)
     {
         const int permits = 12;
         await _one.SetAsync("s", new SemaphoreSettings(permits), StateCondition.None, null, default);
@@ -134,7 +137,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task M2_C18_while_the_limit_changes_there_are_never_more_grants_than_it_allows_and_in_the_end_all_are_served()
+    public async Task Changing_limit_is_never_exceeded_and_all_waiters_are_served()
     {
         const int clients = 50;
         await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, null, default);
@@ -147,7 +150,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                 .Range(0, clients)
                 .Select(async client =>
                 {
-                    Semaphores mine = client % 2 == 0 ? _one : _two;
+                    SemaphoreRecipe mine = client % 2 == 0 ? _one : _two;
                     PermitGrant grant = await GrantedAsync(mine.AcquireAsync("s", Permits(wait: s_long), default), s_long);
                     lock (gate)
                     {
@@ -170,7 +173,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await Eventually.TrueAsync("some more are served", () => all.Count(one => one.IsCompleted) >= 8 * (turn + 1));
             lock (gate)
             {
-                // Who was granted permits before the change may hear of it later.
+                // A grant from before the change may be delivered after it, so compare with the highest limit so far.
                 mostAllowed = Math.Max(mostAllowed, limit);
             }
 
@@ -183,7 +186,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task After_the_limit_was_lowered_nothing_is_granted_until_enough_came_back()
+    public async Task Lowered_limit_blocks_grants_until_enough_permits_are_released()
     {
         await _one.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
         PermitGrant[] held = await Task.WhenAll(
@@ -207,7 +210,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task A_new_limit_serves_those_who_fit_now_and_refuses_those_who_never_will()
+    public async Task New_limit_grants_the_waiters_that_fit_and_rejects_oversized_ones()
     {
         await _one.SetAsync("s", new SemaphoreSettings(5), StateCondition.None, null, default);
         PermitGrant held = await GrantedAsync(_one.AcquireAsync("s", Permits(5), default));
@@ -228,8 +231,8 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         foreach (Task<PermitResult> refused in large)
         {
             Assert.Equal(
-                new PermitResult.Misfit(3, IsTooMany: false),
-                await Eventually.CompletesAsync("who can never be served is told so", refused)
+                new PermitResult.LimitConflict(3, IsTooMany: false),
+                await Eventually.CompletesAsync("the oversized request is rejected", refused)
             );
         }
 
@@ -241,7 +244,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task What_is_in_use_is_removed_only_by_force_and_then_leases_and_waits_end()
+    public async Task Semaphore_in_use_is_removed_only_by_force_which_ends_its_leases_and_waits()
     {
         Assert.Equal(RemoveResult.NotFound, await _one.RemoveAsync("s", null, StateCondition.None, null));
         await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
@@ -266,7 +269,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Null(await _one.RenewAsync("s", held.LeaseId, null, null, default));
         foreach (Task<PermitResult> one in waiting)
         {
-            Assert.IsType<PermitResult.NotFound>(await Eventually.CompletesAsync("who waits is told that there is nothing any more", one));
+            Assert.IsType<PermitResult.NotFound>(await Eventually.CompletesAsync("the waiter fails with not found", one));
         }
 
         await Eventually.TrueAsync("nothing is left", async () => await _one.GetAsync("s", default) is null);
@@ -278,7 +281,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task What_nobody_uses_is_removed_and_can_be_made_again()
+    public async Task Unused_semaphore_can_be_removed_and_recreated()
     {
         SemaphoreState first = (await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default))!;
 
@@ -294,7 +297,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Under_a_key_everything_happens_once_and_is_told_again()
+    public async Task Retries_with_the_same_key_are_applied_once_and_return_the_same_result()
     {
         KeyedRequest Key(string verb) => IdempotentRequestsTests.Request("k", scope: verb);
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
@@ -303,7 +306,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         PermitGrant[] grants =
         [
             .. await Task.WhenAll(
-                ((Semaphores[])[_one, _two]).Select(async service =>
+                ((SemaphoreRecipe[])[_one, _two]).Select(async service =>
                     await GrantedAsync(service.AcquireAsync("s", Permits(2, wait: s_long) with { Key = Key("acquire") }, default))
                 )
             ),
@@ -320,7 +323,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Whoever_listens_hears_who_has_how_many_permits()
+    public async Task Events_report_holders_and_their_permits()
     {
         using Subscription<SemaphoreEvent> events = await _two.ListenAsync("s", null, default);
         Assert.Equal(0, Assert.Single(await events.ReadAsync(s_long, default)).State!.Limit);
@@ -346,7 +349,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     internal static Task<PermitGrant> GrantedAsync(Task<PermitResult> acquiring) => GrantedAsync(acquiring, Eventually.DefaultDeadline);
 
     internal static async Task<PermitGrant> GrantedAsync(Task<PermitResult> acquiring, TimeSpan deadline) =>
-        Assert.IsType<PermitResult.Granted>(await Eventually.CompletesAsync("the acquisition is answered", acquiring, deadline)).Grant;
+        Assert.IsType<PermitResult.Granted>(await Eventually.CompletesAsync("the acquire completes", acquiring, deadline)).Grant;
 
     private Task QueueIsAsync(int waiters) =>
         Eventually.TrueAsync($"{waiters} wait", async () => (await _one.GetAsync("s", default))!.QueueLength == waiters);

@@ -1,18 +1,20 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Semaphores;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Semaphores;
 
-/// <summary>Semaphores where much happens at once, or only time passes: in virtual time.</summary>
+/// <summary>Semaphores under expiry, races and load, in virtual time.</summary>
 public sealed class SemaphoreTimeTests
 {
     [Fact]
-    public Task Permits_whose_lease_has_run_out_go_to_who_waits_wherever_that_is() =>
+    public Task Expired_permits_go_to_waiters_on_any_instance() =>
         Scenario.PlayAsync(async site =>
         {
-            Semaphores one = site.Start().Semaphores;
-            Semaphores two = site.Start().Semaphores;
+            SemaphoreRecipe one = site.Start().Semaphores;
+            SemaphoreRecipe two = site.Start().Semaphores;
             TimeSpan ttl = TimeSpan.FromSeconds(5);
             TimeSpan begun = site.Now;
             await SemaphoreTests.GrantedAsync(one.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 3) with { Ttl = ttl }, default));
@@ -35,10 +37,10 @@ public sealed class SemaphoreTimeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_removal_by_force_under_a_key_ends_all_leases_and_happens_once(bool isUsed) =>
+    public Task Keyed_forced_removal_revokes_all_leases_and_is_applied_once(bool isUsed) =>
         Scenario.PlayAsync(async site =>
         {
-            Semaphores semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = site.Start().Semaphores;
             Task<RemoveResult> RemoveAsync() =>
                 semaphores.RemoveAsync(
                     "s",
@@ -60,11 +62,11 @@ public sealed class SemaphoreTimeTests
         });
 
     [Fact]
-    public Task A_removal_by_force_that_has_begun_is_not_answered_as_if_it_had_not() =>
+    public Task Interrupted_forced_removal_that_took_effect_is_never_reported_as_not_applied() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            (Semaphores here, Semaphores elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
+            (SemaphoreRecipe here, SemaphoreRecipe elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
             await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
                 await elsewhere.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default);
@@ -82,10 +84,10 @@ public sealed class SemaphoreTimeTests
         });
 
     [Fact]
-    public Task Permits_that_were_out_before_a_semaphore_became_a_pool_count() =>
+    public Task Permits_held_before_a_semaphore_became_a_pool_still_count() =>
         Scenario.PlayAsync(async site =>
         {
-            Semaphores semaphores = site.Start().Semaphores;
+            SemaphoreRecipe semaphores = site.Start().Semaphores;
             PermitGrant held = await SemaphoreTests.GrantedAsync(
                 semaphores.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 2), default)
             );
@@ -97,13 +99,13 @@ public sealed class SemaphoreTimeTests
             await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
         });
 
-    /// <summary>The limit is lowered at one moment after the other of an acquisition through another instance.</summary>
+    /// <summary>Each round lowers the limit at a later moment of an acquire through another instance.</summary>
     [Fact]
-    public Task M2_nothing_is_granted_on_a_limit_that_was_lowered_meanwhile() =>
+    public Task Acquire_racing_with_a_lowered_limit_never_exceeds_it() =>
         Scenario.PlayAsync(async site =>
         {
-            Semaphores one = site.Start().Semaphores;
-            Semaphores two = site.Start().Semaphores;
+            SemaphoreRecipe one = site.Start().Semaphores;
+            SemaphoreRecipe two = site.Start().Semaphores;
             int before = 0;
             int after = 0;
             for (int moment = 0; moment < 80; moment++)
@@ -129,12 +131,12 @@ public sealed class SemaphoreTimeTests
         });
 
     [Fact]
-    public Task A_thousand_wait_for_one_semaphore_and_are_served_in_their_order() =>
+    public Task Thousand_waiters_are_served_in_arrival_order() =>
         Scenario.PlayAsync(async site =>
         {
             const int clients = 1_000;
             const int limit = 10;
-            Semaphores[] all = [site.Start().Semaphores, site.Start().Semaphores];
+            SemaphoreRecipe[] all = [site.Start().Semaphores, site.Start().Semaphores];
             await all[0].SetAsync("s", new SemaphoreSettings(limit), StateCondition.None, null, default);
             PermitGrant blocking = await SemaphoreTests.GrantedAsync(all[0].AcquireAsync("s", SemaphoreTests.Permits(limit), default));
             var held = new HashSet<int>();
@@ -156,7 +158,7 @@ public sealed class SemaphoreTimeTests
             await all[1].ReleaseAsync("s", blocking.LeaseId, null);
             await Task.WhenAll(clientsOf);
 
-            // Those of one hundred came at the same time.
+            // The clients arrived in batches of 100, within which the order is undefined.
             Assert.All(order.Zip(order.Skip(1)), pair =>
                 Assert.True(
                     pair.First.Client / 100 <= pair.Second.Client / 100 || pair.First.Token == pair.Second.Token,
@@ -168,7 +170,7 @@ public sealed class SemaphoreTimeTests
 
             async Task ServeAsync(int client)
             {
-                Semaphores mine = all[client % 2];
+                SemaphoreRecipe mine = all[client % 2];
                 PermitGrant grant = await SemaphoreTests.GrantedAsync(
                     mine.AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(10)), default),
                     TimeSpan.FromMinutes(10)

@@ -1,16 +1,17 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 public sealed class AlarmTests
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(25);
 
     [Fact]
-    public async Task The_work_is_done_when_it_is_due_and_never_earlier_or_for_nothing()
+    public async Task Callback_runs_once_at_the_earliest_requested_time()
     {
         var turns = new ConcurrentQueue<long>();
         await using var alarm = new Alarm(TimeProvider.System, s_pause, now =>
@@ -29,7 +30,7 @@ public sealed class AlarmTests
     }
 
     [Fact]
-    public async Task What_is_due_at_almost_the_same_time_shares_a_turn()
+    public async Task Consecutive_runs_are_separated_by_the_minimum_interval()
     {
         int turns = 0;
         long began = TimeProvider.System.GetTimestamp();
@@ -37,12 +38,12 @@ public sealed class AlarmTests
 
         alarm.SetFor(0);
 
-        await Eventually.TrueAsync("all turns are over", () => turns == 5);
-        Assert.True(TimeProvider.System.GetElapsedTime(began) >= 4 * s_pause, "a turn began before the pause was over");
+        await Eventually.TrueAsync("all runs have finished", () => turns == 5);
+        Assert.True(TimeProvider.System.GetElapsedTime(began) >= 4 * s_pause, "a run began before the minimum interval had elapsed");
     }
 
     [Fact]
-    public async Task A_fault_of_ours_costs_one_turn()
+    public async Task Exception_is_reported_and_the_callback_runs_again()
     {
         string? reason = null;
         int turns = 0;
@@ -55,7 +56,7 @@ public sealed class AlarmTests
 
         alarm.SetFor(0);
 
-        await Eventually.TrueAsync("there is another turn", () => turns == 2);
+        await Eventually.TrueAsync("the callback runs again", () => turns == 2);
         Assert.Contains("ours", reason, StringComparison.Ordinal);
     }
 

@@ -1,8 +1,8 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 public sealed class BackgroundLoopTests
 {
@@ -11,7 +11,7 @@ public sealed class BackgroundLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Work_goes_on_after_a_failure_whose_reason_was_told(bool atIntervals)
+    public async Task Loop_reports_a_failure_and_continues(bool atIntervals)
     {
         var loop = new BackgroundLoop();
         var reasons = new List<string>();
@@ -43,7 +43,7 @@ public sealed class BackgroundLoopTests
     }
 
     [Fact]
-    public async Task Disposal_waits_for_the_work_and_does_not_tell_of_its_failure()
+    public async Task Disposal_waits_for_the_work_and_does_not_report_its_failure()
     {
         var loop = new BackgroundLoop();
         var end = new TaskCompletionSource();

@@ -1,15 +1,15 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 public sealed class BatchingQueueTests
 {
     private readonly SlowLine _line = new();
 
     [Fact]
-    public async Task Requests_that_come_during_a_round_make_the_next_ones_in_order_as_many_as_fit()
+    public async Task Requests_that_arrive_during_a_batch_form_the_next_batches_in_order()
     {
         for (int i = 1; i <= 6; i++)
         {
@@ -19,24 +19,24 @@ public sealed class BatchingQueueTests
         Assert.False(_line.IsIdle);
         _line.EndRounds.SetResult();
 
-        await Eventually.TrueAsync("the line is idle", () => _line.IsIdle);
+        await Eventually.TrueAsync("the queue is idle", () => _line.IsIdle);
         Assert.Equal(["1", "2,3,4", "5,6"], _line.Rounds);
     }
 
     [Fact]
-    public async Task A_round_that_fails_is_told_and_the_next_one_is_served()
+    public async Task Failed_batch_is_reported_and_the_next_batch_runs()
     {
         _line.EndRounds.SetException(new InvalidOperationException());
 
         _line.Add(1);
         _line.Add(2);
 
-        await Eventually.TrueAsync("the line is idle", () => _line.IsIdle);
+        await Eventually.TrueAsync("the queue is idle", () => _line.IsIdle);
         Assert.Equal(["1", "failed", "2", "failed"], _line.Rounds);
     }
 
     [Fact]
-    public async Task A_request_without_room_is_refused_until_a_round_has_taken_others()
+    public async Task Full_queue_rejects_requests_until_a_batch_frees_capacity()
     {
         _line.Add(0);
         for (int i = 0; i < SlowLine.Capacity; i++)
@@ -47,11 +47,11 @@ public sealed class BatchingQueueTests
         Assert.Throws<StoreUnavailableException>(() => _line.Add(0));
         _line.EndRounds.SetResult();
 
-        await Eventually.TrueAsync("the line is idle", () => _line.IsIdle);
+        await Eventually.TrueAsync("the queue is idle", () => _line.IsIdle);
         _line.Add(0);
     }
 
-    /// <summary>Three requests fit in a round, and no round ends before it is told to.</summary>
+    /// <summary>A queue with batches of three requests, which do not finish until the test allows it.</summary>
     private sealed class SlowLine() : BatchingQueue<int>(Capacity)
     {
         internal const int Capacity = 10;
@@ -60,11 +60,11 @@ public sealed class BatchingQueueTests
 
         internal List<string> Rounds { get; } = [];
 
-        protected override int Fitting(Queue<int> waiting) => Math.Min(3, waiting.Count);
+        protected override int CountFitting(Queue<int> waiting) => Math.Min(3, waiting.Count);
 
-        protected override Task ServeAsync()
+        protected override Task ProcessBatchAsync()
         {
-            Rounds.Add(string.Join(',', Round));
+            Rounds.Add(string.Join(',', CurrentBatch));
             return EndRounds.Task;
         }
 

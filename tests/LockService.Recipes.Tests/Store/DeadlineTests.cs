@@ -1,18 +1,18 @@
 using LockService.Recipes.Store;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 public sealed class DeadlineTests
 {
     [Fact]
-    public void Who_waits_for_what_is_left_has_waited_until_the_deadline()
+    public void Remaining_time_is_rounded_up_so_that_waiting_for_it_reaches_the_deadline()
     {
         var clock = new SetClock();
         Deadline deadline = Deadline.After(TimeSpan.FromMilliseconds(10), clock);
         clock.Now += TimeSpan.FromMilliseconds(9.7).Ticks;
 
-        // A timer takes a part of a millisecond for nothing: who asks again then would spin.
+        // A timer rounds a fraction of a millisecond down to zero, which would make a wait loop spin.
         Assert.Equal(TimeSpan.FromMilliseconds(1), deadline.Remaining(clock));
         clock.Now += deadline.Remaining(clock).Ticks;
 

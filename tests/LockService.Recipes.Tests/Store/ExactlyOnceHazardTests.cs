@@ -1,16 +1,19 @@
 using System.Text;
-using LockService.Recipes.Queueing;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Tests.Queues;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 /// <summary>
-/// The hazards of lost answers, each by its number. E5 and E6 are tested with the sweeper (<see cref="RecordSweeperTests"/>), E7 is about HTTP
-/// and tested with the service.
+/// Hazards to exactly-once execution: delayed duplicates, lost replies and retries. Record expiry is tested in
+/// <see cref="RecordSweeperTests"/>.
 /// </summary>
 public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
@@ -18,7 +21,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task E3_a_copy_of_a_settled_batch_that_arrives_late_is_refused()
+    public async Task Delayed_duplicate_of_a_committed_batch_fails_its_version_check()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
@@ -29,7 +32,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         Assert.True(cut.IsCompleted);
         await instance.Direct.DeleteAsync("/p/a");
 
-        // What an abandoned session may still have on its way.
+        // Simulate the first attempt arriving late from an abandoned session.
         TransactionResult late = await instance.Direct.CommitAsync(
             new Transaction().SetData(marker, "2"u8.ToArray(), expected).Create("/p/a", default, CreateMode.Persistent)
         );
@@ -39,7 +42,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public async Task E4_the_record_in_the_same_transaction_leaves_no_race_between_effect_and_lookup()
+    public async Task Duplicate_transaction_fails_on_the_idempotency_record_and_has_no_effect()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -58,10 +61,10 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public Task E8_an_acknowledgement_that_comes_late_touches_nothing_of_the_next_delivery() =>
+    public Task Late_acknowledgement_does_not_affect_the_next_delivery() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues queues = site.Start().Queues;
+            QueueRecipe queues = site.Start().Queues;
             await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never);
             LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), s_never));
             LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never));
@@ -72,7 +75,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         });
 
     [Fact]
-    public async Task E9_a_counter_that_was_removed_and_made_again_has_no_version_it_had_before()
+    public async Task Recreated_counter_has_a_higher_version_than_before()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
@@ -87,11 +90,11 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public Task A_replayed_dequeue_gives_the_same_messages_on_leases_that_begin_anew() =>
+    public Task Replayed_dequeue_returns_the_same_messages_with_restarted_leases() =>
         Scenario.PlayAsync(async site =>
         {
-            Queues one = site.Start().Queues;
-            Queues two = site.Start().Queues;
+            QueueRecipe one = site.Start().Queues;
+            QueueRecipe two = site.Start().Queues;
             await one.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
             var lease = TimeSpan.FromSeconds(3);
             IReadOnlyList<LeasedMessage> first = await DequeueAsync(one, "k", lease);
@@ -109,13 +112,13 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         });
 
     [Fact]
-    public async Task A_replayed_dequeue_leaves_out_what_is_not_the_callers_any_more_and_shortens_no_lease()
+    public async Task Replayed_dequeue_omits_ended_leases_and_shortens_none()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
         IReadOnlyList<LeasedMessage> first = await DequeueAsync(instance.Queues, "k", s_lease);
         await instance.Queues.AckAsync("q", [first[0].LeaseId], s_never);
-        string delivery = Assert.Single(await instance.Queue.PathsAsync(Shelf.Deliveries));
+        string delivery = Assert.Single(await instance.Queue.PathsAsync(QueueFolder.Deliveries));
         string extended = (await instance.TextAsync(delivery))!.Replace("60000", "90000", StringComparison.Ordinal);
         await instance.Direct.SetDataAsync(delivery, Encoding.UTF8.GetBytes(extended), -1);
 
@@ -126,7 +129,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public async Task A_keyed_dequeue_whose_answer_was_lost_gets_its_messages_by_asking_again()
+    public async Task Retry_of_a_keyed_dequeue_with_a_lost_reply_receives_the_same_messages()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -149,7 +152,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         await Eventually.TrueAsync("the caller has left", () => lost.IsCompleted);
 
         IReadOnlyList<LeasedMessage> again = [];
-        await Eventually.TrueAsync("the lost lane is settled", async () =>
+        await Eventually.TrueAsync("the lost batch is resolved", async () =>
             (again = await DequeueAsync(two.Queues, "k", s_lease)).Count > 0
         );
 
@@ -160,7 +163,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Keyed_messages_are_put_and_removed_once_over_lost_answers(bool sessionToo)
+    public async Task Keyed_enqueue_and_ack_are_applied_once_despite_lost_replies(bool sessionToo)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(0), IdempotentRequestsTests.Request("warm"), s_never);
@@ -176,10 +179,10 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         Assert.Equal(3, all.Count);
         Assert.Equal(ids[0], all.Skip(1).Select(message => message.MessageId));
         Assert.All(acks, Assert.Empty);
-        Assert.Empty(await instance.Queue.PathsAsync(Shelf.Messages));
+        Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Messages));
     }
 
-    /// <summary>Makes a call whose answer is lost, and the same call again.</summary>
+    /// <summary>Makes a call whose reply is lost, then retries it with the same idempotency key.</summary>
     private static async Task<T[]> LosingAsync<T>(TestInstance instance, bool sessionToo, Func<KeyedRequest, Task<T>> call)
     {
         string key = Guid.NewGuid().ToString();
@@ -191,10 +194,10 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
             await instance.KillSessionAsync();
         }
 
-        return [await Eventually.CompletesAsync("the call is answered", first), await call(IdempotentRequestsTests.Request(key))];
+        return [await Eventually.CompletesAsync("the call completes", first), await call(IdempotentRequestsTests.Request(key))];
     }
 
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Queues queues, string key, TimeSpan lease) =>
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues, string key, TimeSpan lease) =>
         queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, IdempotentRequestsTests.Request(key), s_never);
 
     private static string Shown(LeasedMessage message) =>

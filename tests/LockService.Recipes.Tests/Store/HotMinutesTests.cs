@@ -1,16 +1,16 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Store.Telemetry;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests.Telemetry;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>What is used most is found among any number of resources, and forgotten when it is not used any more.</summary>
+/// <summary>Tracking the most used resources in bounded memory over a sliding window.</summary>
 public sealed class HotMinutesTests
 {
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public void Those_used_most_are_counted_exactly_among_100_000_others()
+    public void Most_used_resources_are_counted_exactly_among_100000_others()
     {
         var minutes = new HotMinutes(_clock);
         for (int i = 0; i < 100_000; i++)
@@ -34,7 +34,7 @@ public sealed class HotMinutesTests
     }
 
     [Fact]
-    public void Each_measure_keeps_its_own_first_ones()
+    public void Each_measure_keeps_its_own_top_resources()
     {
         var minutes = new HotMinutes(_clock);
         minutes.Add("/root/locks/waited", new HotUsage { Waits = 1, Waited = TimeSpan.FromHours(1) });
@@ -58,7 +58,7 @@ public sealed class HotMinutesTests
     }
 
     [Fact]
-    public void What_was_done_counts_for_five_minutes()
+    public void Usage_counts_for_five_minutes()
     {
         var minutes = new HotMinutes(_clock);
         for (int minute = 0; minute < 7; minute++)

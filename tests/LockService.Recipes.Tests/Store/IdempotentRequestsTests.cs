@@ -1,14 +1,15 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using LockService.Recipes.Counters;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>What holds for every request under a key, shown with increments.</summary>
+/// <summary>The behavior common to all requests with an idempotency key, tested with counter increments.</summary>
 public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
@@ -16,7 +17,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     private static readonly CancellationToken s_never = CancellationToken.None;
 
     [Fact]
-    public async Task A_repeated_request_takes_effect_once_and_is_answered_alike_through_any_instance()
+    public async Task Retry_through_any_instance_is_applied_once_and_returns_the_same_result()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -32,7 +33,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task A_key_that_was_used_for_another_request_is_refused()
+    public async Task Key_reused_for_a_different_request_is_rejected()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await IncrementAsync(instance, Request("k", "one"));
@@ -43,7 +44,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Keys_of_different_scopes_never_meet()
+    public async Task Same_key_in_different_scopes_is_applied_twice()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
@@ -54,7 +55,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task While_a_request_is_served_its_repetition_is_refused_and_answered_afterwards()
+    public async Task Retry_is_rejected_while_the_original_is_in_flight_and_replayed_afterwards()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await IncrementAsync(instance, null);
@@ -68,7 +69,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Two_instances_that_serve_one_request_at_once_have_one_effect_and_one_answer()
+    public async Task Concurrent_duplicates_on_two_instances_are_applied_once()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -85,12 +86,12 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public Task A_request_whose_outcome_was_unknown_is_settled_by_its_repetition() =>
+    public Task Retry_resolves_an_unknown_outcome() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Counters one = site.Start(network: network).Counters;
-            Counters two = site.Start().Counters;
+            CounterRecipe one = site.Start(network: network).Counters;
+            CounterRecipe two = site.Start().Counters;
             await one.IncrementAsync("c", new IncrementOptions { Key = Request("warm") }, default);
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(10));
@@ -108,7 +109,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         });
 
     [Fact]
-    public async Task A_refusal_is_not_kept_and_the_key_may_be_used_again()
+    public async Task Rejected_request_leaves_no_record_and_its_key_can_be_reused()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await IncrementAsync(instance, null);
@@ -122,14 +123,14 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task A_refusal_that_its_own_twin_caused_is_answered_with_the_twins_success()
+    public async Task Retry_rejected_by_the_effect_of_its_original_replays_the_original_result()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         await IncrementAsync(two, Request("warm"), max: 1);
         await two.Counters.IncrementAsync("c", new IncrementOptions { By = -1 }, s_never);
         await IncrementAsync(one, Request("k"), max: 1);
-        // The first look comes from a server that has not heard of the twin yet.
+        // Make the first lookup look like a stale read from a server that does not have the original's record yet.
         Task struck = two.Proxy.RewriteNextReply(NoNode, RequestKind.GetData);
 
         var request = Request("k");
@@ -141,7 +142,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Many_keyed_increments_of_one_counter_share_changes()
+    public async Task Concurrent_keyed_increments_are_batched()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await Task.WhenAll(Enumerable.Range(0, 400).Select(i => IncrementAsync(instance, Request($"{i}"))));
@@ -157,7 +158,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task One_repetition_among_many_increments_costs_the_others_nothing()
+    public async Task Duplicate_in_a_batch_does_not_fail_the_other_increments()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -174,7 +175,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Keys_go_on_after_all_data_was_removed()
+    public async Task Keys_work_after_the_record_directory_was_deleted()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await IncrementAsync(instance, Request("k"));
@@ -203,7 +204,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         }
     }
 
-    /// <summary>The same reply, saying that there is no such node.</summary>
+    /// <summary>Rewrites a reply into a NoNode error.</summary>
     private static byte[] NoNode(byte[] reply)
     {
         byte[] header = reply[..16];

@@ -1,24 +1,29 @@
 using System.Globalization;
+using LockService.Recipes.Counters;
 using LockService.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 /// <summary>Many keyed increments, each sent several times through two instances whose connections keep breaking.</summary>
 public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
 
-    /// <summary>100,000 with LOCKSERVICE_LONG=1.</summary>
     [Fact]
-    public async Task The_final_value_is_the_number_of_distinct_keys()
+    public Task The_final_value_is_the_number_of_distinct_keys() => IncrementAsync(keys: 500, keysPerFault: 50);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task The_final_value_is_the_number_of_distinct_keys_with_100000_keys() => IncrementAsync(keys: 100_000, keysPerFault: 2_000);
+
+    private async Task IncrementAsync(int keys, int keysPerFault)
     {
-        int keys = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 100_000 : 5_000;
         int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, markerVersions: 100);
+        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, sequenceZnodeVersions: 100);
         TestInstance[] instances = [one, two];
         int[] sendings = [.. Enumerable.Range(0, keys).Select(_ => random.Next(2, 6))];
         int next = -1;
@@ -48,13 +53,13 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
             await StrikeAsync(instances[random.Next(2)], random, done);
             faults++;
             await Eventually.TrueAsync(
-                "the increments go on",
-                () => done.IsCompleted || Volatile.Read(ref answered) > before + (keys / 50),
+                "the increments continue",
+                () => done.IsCompleted || Volatile.Read(ref answered) > before + keysPerFault,
                 TimeSpan.FromMinutes(2)
             );
         }
 
-        await Eventually.CompletesAsync("all are answered", done);
+        await Eventually.CompletesAsync("all calls complete", done);
         output.WriteLine($"{keys} keys, {sendings.Sum()} sendings, {faults} faults, seed {seed}");
         Assert.Equal(keys.ToString(CultureInfo.InvariantCulture), await one.TextAsync("/lockservice/counters/c"));
         Assert.Equal(Enumerable.Range(1, keys), values.Select(value => (int)value).Order());
@@ -73,7 +78,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
         await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
     }
 
-    /// <summary>As a client does: again and again with the same key, until there is an answer.</summary>
+    /// <summary>Retries with the same key until there is a result, as a client does.</summary>
     private static async Task<IncrementResult> SendAsync(TestInstance instance, int key)
     {
         while (true)
@@ -92,7 +97,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
             }
             catch (Exception e) when (e is StoreUnavailableException or EffectUnknownException)
             {
-                // Sent again.
+                // Retry.
             }
         }
     }

@@ -1,16 +1,16 @@
-using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>Locks under keys: a lease is granted once, and whoever asks again may count on what he is told again.</summary>
+/// <summary>Locks with idempotency keys: a lease is granted once, and a retry can rely on the TTL in its response.</summary>
 public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
 
-    /// <summary>The error in a reply: -101.</summary>
+    /// <summary>The error code NoNode (-101) as it appears in a reply.</summary>
     private static readonly byte[] s_noNode = [0xff, 0xff, 0xff, 0x9b];
 
     private Instances _instances = null!;
@@ -20,7 +20,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_repeated_acquire_gets_the_same_lease_through_any_instance()
+    public async Task Retried_acquire_returns_the_same_lease_through_any_instance()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -35,7 +35,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Two_instances_that_serve_one_acquire_at_once_grant_one_lease()
+    public async Task Concurrent_duplicates_on_two_instances_receive_one_lease()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -49,7 +49,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Two_instances_at_which_one_acquire_waits_tell_of_its_one_lease_at_once()
+    public async Task Duplicates_waiting_on_two_instances_both_receive_the_same_lease()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -78,13 +78,13 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Who_asks_again_where_the_record_is_not_yet_seen_does_not_wait_behind_the_own_lease()
+    public async Task Retry_that_misses_the_record_on_a_lagging_server_does_not_wait_behind_its_own_lease()
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination late = _instances.Start(proxy.ConnectString);
         await GrantedAsync(late, "before", wait: TimeSpan.FromSeconds(1), name: "other");
         LockGrant first = await GrantedAsync(_instances.Start(), "k", ttl: TimeSpan.FromMinutes(2));
-        // A server that lags behind says that there is no such node.
+        // Simulate a lagging server that does not have the idempotency record yet.
         Task lagged = proxy.RewriteNextReply(reply => [.. reply[..12], .. s_noNode], RequestKind.GetData);
 
         LockGrant again = await GrantedAsync(late, "k", ttl: TimeSpan.FromMinutes(2), wait: TimeSpan.FromMinutes(2));
@@ -94,7 +94,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public Task A_lease_lasts_from_each_repetition_on() =>
+    public Task Each_retry_restarts_the_ttl() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination one = site.Start();
@@ -112,7 +112,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         });
 
     [Fact]
-    public Task A_repetition_is_told_what_it_has_waited_itself_so_that_no_renewal_ends_the_lease_sooner_than_its_holder_believes() =>
+    public Task Retry_reports_its_own_waited_time_so_the_client_never_overestimates_the_lease() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -138,7 +138,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_asks_again_within_ten_seconds_stands_where_it_stood_and_waits_for_its_whole_time_anew(bool elsewhere) =>
+    public Task Retry_with_same_key_within_10s_keeps_queue_position_and_restarts_wait_timeout(bool elsewhere) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination one, Coordination two) = (site.Start(), site.Start());
@@ -173,7 +173,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         });
 
     [Fact]
-    public async Task A_repetition_that_comes_late_does_not_shorten_a_lease_that_was_renewed_for_longer()
+    public async Task Late_retry_does_not_shorten_a_lease_that_was_renewed_for_longer()
     {
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
@@ -195,7 +195,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_repetition_lengthens_a_lease_that_was_renewed_for_shorter()
+    public async Task Retry_extends_a_lease_that_was_renewed_for_a_shorter_ttl()
     {
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(30));
@@ -209,7 +209,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public Task A_lease_that_has_ended_is_not_granted_again_and_the_lock_is_not_taken() =>
+    public Task Retry_after_the_lease_has_ended_reports_that_and_does_not_acquire_again() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -225,7 +225,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         });
 
     [Fact]
-    public async Task A_refusal_is_not_kept()
+    public async Task Rejected_acquire_is_not_recorded_and_its_key_can_be_reused()
     {
         Coordination instance = _instances.Start();
         LockGrant holder = await GrantedAsync(instance, "holder");
@@ -238,7 +238,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task A_repeated_release_and_renewal_are_answered_alike_and_an_ended_lease_is_lost()
+    public async Task Retried_renewal_and_release_replay_their_results_until_the_lease_has_ended()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -261,10 +261,10 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_grant_whose_caller_has_left_is_kept_for_his_repetition(bool waited)
+    public async Task Grant_to_a_disconnected_client_is_kept_for_its_retry(bool waited)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
-        Coordination one = _instances.Start(proxy.ConnectString);
+        Coordination one = _instances.Start(proxy.ConnectString, options => options with { SessionTimeout = TimeSpan.FromSeconds(40) });
         Coordination two = _instances.Start();
         LockGrant? before = waited ? await GrantedAsync(two, "before") : null;
         await GrantedAsync(one, "warm", name: "other");
@@ -278,14 +278,15 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         if (waited)
         {
             await _instances.QueueIsAsync("l", 2);
-            Task promoted = proxy.SwallowNextReply(RequestKind.Multi);
+            // The releasing instance writes the grant. The waiter's instance is not notified until the caller has left.
+            proxy.Stall(ProxyDirections.ToClient);
             await two.Locks.ReleaseAsync("l", before!.LeaseId);
-            await Eventually.CompletesAsync("the grant is under way", promoted);
         }
 
         await Eventually.TrueAsync("somebody holds it", async () => (await two.Locks.GetAsync("l", s_never)).Holders.Count == 1);
         await leaving.CancelAsync();
-        await Eventually.TrueAsync("the caller has left, or was told", () => lost.IsCompleted);
+        proxy.Resume();
+        await Eventually.TrueAsync("the caller has left or received its grant", () => lost.IsCompleted);
 
         LockGrant again = await GrantedAsync(two, "k", wait: wait);
 
@@ -300,7 +301,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     [InlineData("renew", true)]
     [InlineData("release", false)]
     [InlineData("release", true)]
-    public async Task A_keyed_change_whose_transaction_or_answer_was_lost_takes_effect_once(string verb, bool answer)
+    public async Task Keyed_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool answer)
     {
         using var proxy = new ZooKeeperProxy(zookeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);

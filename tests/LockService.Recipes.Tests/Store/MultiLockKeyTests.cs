@@ -1,10 +1,12 @@
+using LockService.Recipes.Locks;
+using LockService.Recipes.Tests.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>Leases on several locks under keys: granted once, and whoever asks again may count on what he is told again.</summary>
+/// <summary>Multi-locks with idempotency keys: a lease is granted once, and a retry can rely on the TTL in its response.</summary>
 public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly LockMember[] s_locks = MultiLockTests.Locks("b/shared", "a");
@@ -15,7 +17,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_repeated_acquire_gets_the_same_lease_through_any_instance()
+    public async Task Retried_acquire_returns_the_same_lease_through_any_instance()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -32,7 +34,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Two_instances_that_serve_one_acquire_at_once_grant_one_lease()
+    public async Task Concurrent_duplicates_on_two_instances_receive_one_lease()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -48,7 +50,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public Task The_lease_on_all_locks_lasts_from_each_repetition_on() =>
+    public Task Each_retry_restarts_the_ttl_on_all_locks() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination one = site.Start();
@@ -73,7 +75,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         });
 
     [Fact]
-    public async Task A_lease_that_has_ended_is_not_granted_again_and_a_refusal_is_not_kept()
+    public async Task Ended_lease_is_not_granted_again_and_a_rejection_is_not_recorded()
     {
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k");
@@ -91,11 +93,11 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_repeated_release_and_renewal_are_answered_alike_and_an_ended_lease_is_lost()
+    public async Task Retried_renewal_and_release_replay_their_results_until_the_lease_has_ended()
     {
-        MultiLocks one = _instances.Start().MultiLocks;
+        MultiLockRecipe one = _instances.Start().MultiLocks;
         Coordination second = _instances.Start();
-        MultiLocks two = second.MultiLocks;
+        MultiLockRecipe two = second.MultiLocks;
         LockGrant grant = await MultiLockTests.GrantedAsync(one.AcquireAsync(s_locks, Options(null), default));
         LockGrant? first = await one.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
         LockGrant? again = await two.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
@@ -124,7 +126,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [InlineData("renew", true)]
     [InlineData("release", false)]
     [InlineData("release", true)]
-    public async Task A_keyed_change_whose_transaction_or_answer_was_lost_takes_effect_once(string verb, bool answer)
+    public async Task Keyed_write_with_a_lost_request_or_reply_is_applied_once(string verb, bool answer)
     {
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);
@@ -166,7 +168,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_grant_whose_caller_has_left_is_kept_for_his_repetition()
+    public async Task Grant_to_a_disconnected_client_is_kept_for_its_retry()
     {
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination one = _instances.Start(proxy.ConnectString);
@@ -175,13 +177,14 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         using var leaving = new CancellationTokenSource();
         AcquireOptions options = Options(IdempotentRequestsTests.Request("k")) with { Wait = TimeSpan.FromSeconds(30) };
         Task<AcquireResult> lost = one.MultiLocks.AcquireAsync(s_locks, options, leaving.Token);
-        await Eventually.TrueAsync("the waiter watches", () => proxy.Requests.Any(request => request.Kind == RequestKind.GetData));
+        await _instances.QueueIsAsync("b", 2);
         Task promoted = proxy.SwallowNextReply(RequestKind.Multi);
         await two.Locks.ReleaseAsync("b", held.LeaseId);
-        await Eventually.CompletesAsync("the grant is under way", promoted);
+        await Eventually.CompletesAsync("the grant is in flight", promoted);
         await Eventually.TrueAsync("somebody holds it", async () => (await two.Locks.GetAsync("b", default)).Holders.Count == 1);
         await leaving.CancelAsync();
-        await Eventually.TrueAsync("the caller has left, or was told", () => lost.IsCompleted);
+        proxy.Cut();
+        await Eventually.TrueAsync("the caller has left or received its grant", () => lost.IsCompleted);
 
         LockGrant again = await GrantedAsync(two, "k", wait: TimeSpan.FromSeconds(30));
 

@@ -1,169 +1,250 @@
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>Records of keyed requests are removed by observed age, and not a moment earlier.</summary>
-public sealed class RecordSweeperTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+/// <summary>Idempotency records are deleted promptly after their retention, and never before it.</summary>
+public sealed class RecordSweeperTests
 {
     private const string Records = "/lockservice/idempotency";
 
-    private static readonly CancellationToken s_never = CancellationToken.None;
-    private static readonly TimeSpan s_retention = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(1);
-
-    private readonly ManualClock _clock = new();
-
-    [Fact]
-    public async Task A_record_is_kept_for_the_retention_and_removed_soon_after()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await using RecordSweeper sweeper = NewSweeper(instance);
-        await sweeper.SweepAsync(TimeSpan.Zero, s_never);
-        await IncrementAsync(instance, "k");
-
-        await PassAsync(sweeper, s_retention - s_moment);
-        Assert.Equal(1, await CountAsync(instance));
-
-        await PassAsync(sweeper, (s_retention / 16) + s_moment);
-        Assert.Equal(0, await CountAsync(instance));
-        Assert.Equal(2, (await IncrementAsync(instance, "k")).Value);
-    }
+    private static readonly TimeSpan s_default = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxLateness = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task E5_jumps_of_wall_clocks_remove_nothing()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await using RecordSweeper sweeper = NewSweeper(instance);
-        await sweeper.SweepAsync(TimeSpan.Zero, s_never);
-        await IncrementAsync(instance, "k");
-
-        foreach (int hours in (int[])[1, -2, 48, -100])
-        {
-            _clock.SetWall(TimeSpan.FromHours(hours));
-            await PassAsync(sweeper, s_retention / 5);
-        }
-
-        Assert.Equal(1, await CountAsync(instance));
-        Assert.Equal(1, (await IncrementAsync(instance, "k")).Value);
-    }
-
-    [Fact]
-    public async Task A_new_sweeper_begins_to_count_anew_and_ends_the_work_of_the_one_before()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await using RecordSweeper first = NewSweeper(instance);
-        await using RecordSweeper second = NewSweeper(instance);
-        await first.SweepAsync(TimeSpan.Zero, s_never);
-        await IncrementAsync(instance, "k");
-        await PassAsync(first, s_retention - s_moment);
-
-        Assert.True(await second.SweepAsync(TimeSpan.Zero, s_never));
-        _clock.Advance(s_retention / 2);
-
-        Assert.False(await first.SweepAsync(TimeSpan.Zero, s_never), "the first one goes on removing");
-        Assert.True(await second.SweepAsync(TimeSpan.Zero, s_never));
-        Assert.Equal(1, await CountAsync(instance));
-    }
-
-    [Fact]
-    public async Task The_marker_of_a_vanished_instance_is_removed_when_it_is_old_and_others_are_kept()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await using RecordSweeper sweeper = NewSweeper(instance);
-        await sweeper.SweepAsync(TimeSpan.Zero, s_never);
-        await instance.Direct.CreateAsync("/lockservice/instances");
-        await instance.Direct.CreateAsync("/lockservice/instances/alive");
-        await instance.Direct.CreateAsync("/lockservice/commit/alive-0.0");
-        await instance.Direct.CreateAsync("/lockservice/commit/vanished-0.3");
-        await instance.Direct.CreateAsync("/lockservice/commit/active-0.0");
-
-        await PassAsync(sweeper, s_retention - s_moment);
-        Assert.Contains("vanished-0.3", await MarkersAsync(instance));
-        await instance.Direct.SetDataAsync("/lockservice/commit/active-0.0", default, -1);
-        await PassAsync(sweeper, s_retention / 8);
-
-        Assert.Equal(
-            ["active-0.0", "alive-0.0"],
-            (await MarkersAsync(instance)).Where(name => !name.StartsWith(instance.Id, StringComparison.Ordinal)).Order()
-        );
-    }
-
-    [Fact]
-    public Task An_elected_instance_sweeps_by_itself() =>
+    public Task Each_record_is_kept_for_its_own_retention_and_deleted_within_five_seconds() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
-            await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
-            await site.PassAsync(s_retention - s_moment);
-            Assert.Equal(1, await CountAsync(site.Observer));
+            await IncrementAsync(instance, "default", retention: null);
+            await IncrementAsync(instance, "short", s_short);
 
-            await site.PassAsync(s_retention);
-            Assert.Equal(0, await CountAsync(site.Observer));
+            await site.PassAsync(s_short - s_moment);
+            Assert.Equal(2, await CountAsync(site));
+            await site.PassAsync(s_maxLateness);
+            Assert.Equal(1, await CountAsync(site));
+            await site.PassAsync(s_default - s_short - s_maxLateness);
+            Assert.Equal(1, await IncrementAsync(instance, "default", retention: null));
+            await site.PassAsync(s_maxLateness);
 
-            await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
-            Assert.Equal(2, (await instance.Counters.GetAsync("c", s_never))!.Value);
+            Assert.Equal(0, await CountAsync(site));
+            Assert.Equal(3, await IncrementAsync(instance, "short", s_short));
         });
 
-    /// <summary>E6. 600,000 with LOCKSERVICE_LONG=1: ten minutes of a thousand requests a second.</summary>
     [Fact]
-    public Task E6_many_records_make_no_large_listing_and_are_all_removed_in_time() =>
+    public Task Retry_with_another_retention_is_replayed() =>
         Scenario.PlayAsync(async site =>
         {
-            int count = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 600_000 : 20_000;
-            Coordination instance = site.Start(o => o with { StoreDeadline = TimeSpan.FromMinutes(1) });
-            foreach (int[] keys in Enumerable.Range(0, count).Chunk(4_000))
-            {
-                await Task.WhenAll(
-                    keys.Select(key =>
-                        instance.Counters.IncrementAsync(
-                            "c",
-                            new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") },
-                            s_never
-                        )
-                    )
-                );
-            }
+            Coordination instance = site.Start();
+            await IncrementAsync(instance, "k", s_short);
 
-            Assert.Equal(count, await CountAsync(site.Observer));
-            Assert.InRange((await ListAsync(site.Observer)).Max(shard => shard.Count), 1, 300);
-
-            await site.PassAsync(2 * s_retention);
-
-            Assert.Equal(0, await CountAsync(site.Observer));
+            Assert.Equal(1, await IncrementAsync(instance, "k", retention: null));
         });
 
-    private RecordSweeper NewSweeper(TestInstance instance) =>
-        new(instance.Services with { Options = instance.Options with { IdempotencyRetention = s_retention }, Clock = _clock });
-
-    /// <summary>Lets time pass as it does for a sweeper at work: in small steps.</summary>
-    private async Task PassAsync(RecordSweeper sweeper, TimeSpan time)
-    {
-        TimeSpan step = s_retention / 32;
-        for (TimeSpan passed = TimeSpan.Zero; passed < time; passed += step)
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("barrier")]
+    public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait(string kind) =>
+        Scenario.PlayAsync(async site =>
         {
-            _clock.Advance(time - passed < step ? time - passed : step);
-            Assert.True(await sweeper.SweepAsync(TimeSpan.Zero, s_never));
-        }
-    }
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            TimeSpan wait = TimeSpan.FromMinutes(5);
+            var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
+            var arrival = new ArriveOptions
+            {
+                Participant = "a",
+                Parties = 2,
+                Wait = wait,
+            };
+            LockGrant held = await Instances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
+            KeyedRequest key = Key("k", s_short);
+            Task waiting =
+                kind == "lock"
+                    ? second.Locks.AcquireAsync("l", options with { Wait = wait, Key = key }, default)
+                    : second.Barriers.ArriveAsync("b", arrival with { Key = key }, default);
+            await site.PassAsync(4 * s_short);
 
-    private static Task<IncrementResult> IncrementAsync(TestInstance instance, string key) =>
-        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request(key) }, s_never);
+            await (kind == "lock" ? first.Locks.ReleaseAsync("l", held.LeaseId, null) : first.Barriers.OpenAsync("b", null));
+            await waiting;
 
-    private static Task<int> CountAsync(TestInstance instance) => CountAsync(instance.Direct);
+            string path = $"{Records}/{key.Shard}/{key.Digest}";
+            await site.PassAsync(s_short - s_moment);
+            Assert.NotNull(await site.Observer.ExistsAsync(path));
+            await site.PassAsync(s_maxLateness);
+            Assert.Null(await site.Observer.ExistsAsync(path));
+        });
 
-    private static async Task<int> CountAsync(ZooKeeperClient client) => (await ListAsync(client)).Sum(shard => shard.Count);
+    [Fact]
+    public Task Wall_clock_jumps_delete_nothing() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            var clock = new ManualClock();
+            await using RecordSweeper sweeper = NewSweeper(instance, clock);
+            await IncrementAsync(instance, "k", s_short);
 
-    private static async Task<IReadOnlyList<IReadOnlyList<string>>> ListAsync(ZooKeeperClient client)
+            foreach (int hours in (int[])[1, -2, 48, -100])
+            {
+                await sweeper.SweepAsync(default);
+                clock.SetWall(TimeSpan.FromHours(hours));
+                await sweeper.SweepAsync(default);
+            }
+
+            Assert.Equal(1, await CountAsync(site));
+        });
+
+    [Fact]
+    public Task Former_sweeper_does_not_delete_a_new_record_that_reuses_an_expired_key() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await using RecordSweeper former = NewSweeper(instance, site.Clock);
+            await using RecordSweeper current = NewSweeper(instance, site.Clock);
+            await IncrementAsync(instance, "k", s_short);
+            await former.SweepAsync(default);
+            await current.SweepAsync(default);
+            await site.PassAsync(s_short);
+            await current.SweepAsync(default);
+            Assert.Equal(2, await IncrementAsync(instance, "k", s_short));
+
+            await former.SweepAsync(default);
+
+            Assert.Equal(2, await IncrementAsync(instance, "k", s_short));
+        });
+
+    [Fact]
+    public Task Delayed_deletion_of_a_former_sweeper_is_fenced_out() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork slow = site.NewNetwork();
+            await using Coordination distant = site.StartWithoutUpkeep(network: slow);
+            await using Coordination near = site.StartWithoutUpkeep();
+            await using RecordSweeper former = NewSweeper(distant, site.Clock);
+            await using RecordSweeper current = NewSweeper(near, site.Clock);
+            await IncrementAsync(distant, "k", s_short);
+            await current.SweepAsync(default);
+            await former.SweepAsync(default);
+            await site.PassAsync(s_short);
+            slow.Latency = TimeSpan.FromMilliseconds(200);
+
+            // The former sweeper has finished its two reads after 800 ms, and its deletion arrives after 1 s.
+            Task delayed = former.SweepAsync(default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(850));
+            await current.SweepAsync(default);
+            Assert.Equal(2, await IncrementAsync(near, "k", s_short));
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => delayed);
+            Assert.Equal(2, await IncrementAsync(near, "k", s_short));
+        });
+
+    [Fact]
+    public Task Records_left_by_a_stopped_instance_are_deleted_by_its_successor() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination first = site.Start();
+            await IncrementAsync(first, "k", s_short);
+            await site.PassAsync(s_short / 2);
+            await first.DisposeAsync();
+            site.Start();
+
+            await site.PassAsync((s_short / 2) - s_moment);
+            Assert.Equal(1, await CountAsync(site));
+            await site.PassAsync((s_short / 2) + s_maxLateness);
+            Assert.Equal(0, await CountAsync(site));
+        });
+
+    [Fact]
+    public Task Published_totals_match_small_and_large_records_and_return_to_zero() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            var value = new NewConfig(new byte[300_000], "application/octet-stream", "me", null);
+            await instance.Configuration.PutAsync("k", value, StateCondition.None, null);
+            TransactionOperation[] read =
+            [
+                new TransactionOperation.Read(ReadKind.Config, "k"),
+                new TransactionOperation.SetCounter("n", 1),
+            ];
+            for (int i = 0; i < 10; i++)
+            {
+                await instance.Transactions.RunAsync([], read, [], Key($"large{i}", s_short), default);
+            }
+
+            await Task.WhenAll(Enumerable.Range(0, 3_000).Select(i => IncrementAsync(instance, $"{i}", s_short)));
+            await site.PassAsync(s_maxLateness);
+
+            Stat?[] stats = await Task.WhenAll((await ListAsync(site)).Select(path => site.Observer.ExistsAsync(path)));
+            Assert.Equal((3_010, stats.Sum(stat => stat!.Value.DataLength)), await TotalsAsync(site));
+            await site.PassAsync(s_short);
+            Assert.Equal(0, await CountAsync(site));
+            Assert.Equal((0, 0), await TotalsAsync(site));
+        });
+
+    [Fact]
+    public Task Sequence_znode_of_a_crashed_instance_is_deleted_once_it_is_unchanged_for_the_retention() =>
+        Scenario.PlayAsync(async site =>
+        {
+            const string Markers = "/lockservice/commit";
+            Coordination instance = site.Start();
+            await IncrementAsync(instance, "k", s_short);
+            await site.PassAsync(s_moment);
+            await site.Observer.CreateAsync("/lockservice/instances/zzalive");
+            foreach (string name in (string[])["zzalive-0.0", "crashed-0.3", "disconnected-0.0"])
+            {
+                await site.Observer.CreateAsync($"{Markers}/{name}");
+            }
+
+            await site.PassAsync(s_default - s_moment);
+            Assert.NotNull(await site.Observer.ExistsAsync($"{Markers}/crashed-0.3"));
+            await site.Observer.SetDataAsync($"{Markers}/disconnected-0.0", default, -1);
+            await site.PassAsync(TimeSpan.FromMinutes(3));
+
+            IEnumerable<string> left = (await site.Observer.GetChildrenAsync(Markers))!.Names;
+            Assert.Equal(
+                ["disconnected-0.0", "zzalive-0.0"],
+                left.Where(name => !name.StartsWith(instance.InstanceId, StringComparison.Ordinal)).Order()
+            );
+        });
+
+    private static RecordSweeper NewSweeper(Coordination instance, TimeProvider clock) =>
+        new(
+            instance.Get<StoreReader>(),
+            instance.Get<CommitPipelines>(),
+            instance.Get<CoordinationOptions>(),
+            clock,
+            NullLogger<RecordSweeper>.Instance
+        );
+
+    private static KeyedRequest Key(string key, TimeSpan? retention) => new("test", key, new byte[32]) { Retention = retention };
+
+    private static async Task<long> IncrementAsync(Coordination instance, string key, TimeSpan? retention) =>
+        (await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key(key, retention) }, default)).Value;
+
+    private static async Task<(long Count, long DataBytes)> TotalsAsync(VirtualSite site)
     {
-        IReadOnlyList<string> shards = (await client.GetChildrenAsync(Records))?.Names ?? [];
-        NodeChildren?[] listed = await Task.WhenAll(shards.Select(shard => client.GetChildrenAsync($"{Records}/{shard}")));
-        return [.. listed.Select(shard => shard!.Names)];
+        RecordTotals totals = RecordTotals.Parse((await site.Observer.GetDataAsync(Records))!.Data.Span);
+        return (totals.Count, totals.DataBytes);
     }
 
-    private static async Task<IReadOnlyList<string>> MarkersAsync(TestInstance instance) =>
-        (await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names;
+    private static async Task<int> CountAsync(VirtualSite site) => (await ListAsync(site)).Count;
+
+    private static async Task<List<string>> ListAsync(VirtualSite site)
+    {
+        string[] shards = [.. (await site.Observer.GetChildrenAsync(Records))!.Names.Select(name => $"{Records}/{name}")];
+        NodeChildren?[] listed = await Task.WhenAll(shards.Select(shard => site.Observer.GetChildrenAsync(shard)));
+        return [.. shards.Zip(listed).SelectMany(shard => shard.Second!.Names.Select(name => $"{shard.First}/{name}"))];
+    }
 }

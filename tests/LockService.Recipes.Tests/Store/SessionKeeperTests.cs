@@ -1,15 +1,15 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
 public sealed class SessionKeeperTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task The_silence_before_a_connection_is_given_up_counts_as_an_outage()
+    public async Task Silence_before_a_connection_times_out_counts_as_an_outage()
     {
         using ZooKeeperProxy first = zookeeper.NewProxy();
         using ZooKeeperProxy second = zookeeper.NewProxy();
@@ -23,7 +23,7 @@ public sealed class SessionKeeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
         long before = sessions.OutageEndedAt;
         (ZooKeeperProxy used, ZooKeeperProxy other) = first.Connects.Count > 0 ? (first, second) : (second, first);
 
-        // The session moves within milliseconds of noticing; all that can be counted came before.
+        // The session moves within milliseconds of the timeout, so only the silence before it can make this an outage.
         used.Stall();
 
         await Eventually.TrueAsync("the session has moved", () =>

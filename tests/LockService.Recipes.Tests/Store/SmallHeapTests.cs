@@ -1,26 +1,33 @@
 using System.Text;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Queues;
 using LockService.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>Apache ZooKeeper with little memory, and callers who send it the largest requests that there are, as fast as they can.</summary>
+/// <summary>Floods Apache ZooKeeper, running with a small heap, with requests of the maximum size.</summary>
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const int HeapMegabytes = 64;
     private const int Callers = 16;
 
-    /// <summary>What a request may have, as messages that are as large as they may be.</summary>
+    /// <summary>A request of nearly the maximum size, made of the largest allowed messages.</summary>
     private static readonly NewMessage[] s_largest =
     [
         .. Enumerable.Range(0, 3).Select(_ => new NewMessage(Encoding.ASCII.GetBytes($"\"{new string('x', 255 * 1024)}\""))),
     ];
 
-    private static readonly TimeSpan s_time = TimeSpan.FromSeconds(Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 60 : 10);
+    [Fact]
+    [Trait("Category", "Integration")]
+    public Task ZooKeeper_survives_large_messages_that_are_removed_again() => FloodAsync(TimeSpan.Zero);
 
     [Fact]
-    public async Task ZooKeeper_survives_large_messages_that_are_removed_again()
+    [Trait("Category", "Long")]
+    public Task ZooKeeper_survives_a_minute_of_large_messages() => FloodAsync(TimeSpan.FromMinutes(1));
+
+    private async Task FloodAsync(TimeSpan duration)
     {
         await using ZooKeeperServer server = await StartAsync();
         await using Instances instances = Instances.On(server);
@@ -33,14 +40,14 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
             }
         );
         var answers = new Answers();
-        using var time = new CancellationTokenSource(s_time);
+        using var time = new CancellationTokenSource(duration);
 
         await Task.WhenAll(
             Enumerable
                 .Range(0, Callers)
                 .Select(async caller =>
                 {
-                    // On a slow machine it takes longer to send what ended a server without limits.
+                    // Send at least 200 requests even on a slow machine. That many crashed the server before writes were limited.
                     for (int i = 1; (!time.IsCancellationRequested || answers.Done < 200) && !server.HasEnded; i++)
                     {
                         await answers.CountAsync(() => instance.Queues.EnqueueAsync($"q{caller}", s_largest, null, default));
@@ -60,7 +67,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         Assert.Equal(1, (await instance.Counters.IncrementAsync("alive", new IncrementOptions(), default)).Value);
     }
 
-    /// <summary>With the collector that a JVM takes on a machine of some size; it ends when its memory does not suffice.</summary>
+    /// <summary>Starts a server with the G1 collector, the default on larger machines. It exits if it runs out of memory.</summary>
     private static Task<ZooKeeperServer> StartAsync() =>
         ZooKeeperServer.StartNewAsync(
             new ZooKeeperServerOptions
@@ -69,7 +76,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
             }
         );
 
-    /// <summary>What became of the calls.</summary>
+    /// <summary>Counts the outcomes of the calls.</summary>
     private sealed class Answers
     {
         private readonly Dictionary<string, int> _failures = [];
@@ -93,6 +100,6 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
             }
         }
 
-        public override string ToString() => $"{_done} calls, and refused: {string.Join(", ", _failures)}";
+        public override string ToString() => $"{_done} calls succeeded; failures: {string.Join(", ", _failures)}";
     }
 }

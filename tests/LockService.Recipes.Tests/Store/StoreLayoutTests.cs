@@ -1,11 +1,12 @@
 using System.Text;
+using LockService.Recipes.Counters;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>What instances do at their start with what they find under the root.</summary>
+/// <summary>The check of the layout version at start-up.</summary>
 public sealed class StoreLayoutTests
 {
     private const string Root = "/lockservice";
@@ -13,7 +14,7 @@ public sealed class StoreLayoutTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Instances_that_start_together_on_an_empty_store_say_once_how_it_is_laid_out(bool isRootMade) =>
+    public Task Instances_that_start_together_on_an_empty_store_write_the_layout_version(bool isRootMade) =>
         Scenario.PlayAsync(async site =>
         {
             if (isRootMade)
@@ -33,7 +34,7 @@ public sealed class StoreLayoutTests
     [InlineData("", "layout 1")]
     [InlineData("layout 3", "layout 3")]
     [InlineData("{}", "data of another program")]
-    public Task Instances_do_nothing_in_a_store_of_another_layout_and_say_why(string data, string found) =>
+    public Task Instance_rejects_a_store_with_another_layout_and_changes_nothing(string data, string found) =>
         Scenario.PlayAsync(async site =>
         {
             await site.Observer.CreateAsync(Root, Encoding.ASCII.GetBytes(data));
@@ -57,7 +58,7 @@ public sealed class StoreLayoutTests
         });
 
     [Fact]
-    public Task An_instance_that_starts_without_ZooKeeper_looks_as_soon_as_it_is_there() =>
+    public Task Instance_that_starts_during_an_outage_checks_the_layout_after_connecting() =>
         Scenario.PlayAsync(async site =>
         {
             await site.Observer.CreateAsync(Root);
@@ -74,7 +75,7 @@ public sealed class StoreLayoutTests
         });
 
     [Fact]
-    public Task A_store_that_is_emptied_under_an_instance_can_be_used_by_the_next_one() =>
+    public Task Store_that_was_emptied_while_an_instance_ran_is_usable_by_the_next_instance() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination one = site.Start();

@@ -1,19 +1,20 @@
-using LockService.Recipes.Store;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Store.Sweeping;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>The sweep for what nobody times, while some of it cannot be looked at.</summary>
+/// <summary>The sweep when ACLs deny access to some znodes.</summary>
 public sealed class SweepTests
 {
     private static readonly AcquireOptions s_short = new() { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
 
     [Fact]
-    public Task Locks_that_cannot_be_listed_keep_nothing_else_from_being_swept() =>
+    public Task Inaccessible_locks_do_not_stop_the_sweep_of_other_resources() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination gone = site.Start();
@@ -37,7 +38,7 @@ public sealed class SweepTests
             Assert.Empty(await site.Observer.ContendersAsync("open-2"));
             Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
             Assert.Equal(2, log.Lines.Count);
-            Assert.All(log.Lines, line => Assert.Contains("refused 2 times", line.Text, StringComparison.Ordinal));
+            Assert.All(log.Lines, line => Assert.Contains("rejected 2 operations", line.Text, StringComparison.Ordinal));
             Assert.All(log.Lines, line => Assert.Contains("the lock 'closed-", line.Text, StringComparison.Ordinal));
 
             await AllowAsync(site, "closed-1", Permissions.All);
@@ -50,7 +51,7 @@ public sealed class SweepTests
     private static async Task AllowAsync(VirtualSite site, string name, Permissions permissions) =>
         await site.Observer.SetAclAsync($"/lockservice/locks/{name}", [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
 
-    /// <summary>Keeps what the instance itself logs.</summary>
+    /// <summary>Captures the log of the sweeps.</summary>
     private sealed class OneLog(ILogger<Coordination> log) : ILoggerFactory
     {
         public ILogger CreateLogger(string categoryName) =>

@@ -1,28 +1,76 @@
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Store;
 
-/// <summary>Instances whose callers change the same without a pause. Whoever wrote last could write again and again, before the others have read.</summary>
+/// <summary>
+/// Fairness between instances that write the same resource continuously. Without turn taking, the last writer would starve the others.
+/// </summary>
 public sealed class TurnTakingTests
 {
     [Theory]
-    [InlineData("counter", 2, 0.2)]
-    [InlineData("counter", 2, 2.5)]
-    [InlineData("counter", 8, 2.5)]
-    [InlineData("queue", 2, 0.2)]
-    [InlineData("queue", 2, 2.5)]
-    [InlineData("config", 2, 0.2)]
-    [InlineData("config", 3, 2.5)]
-    public Task Instances_that_change_the_same_all_have_their_turn(string kind, int count, double latencyMs) =>
+    [InlineData("counter", 2)]
+    [InlineData("queue", 2)]
+    [InlineData("config", 3)]
+    public Task No_contending_instance_is_starved(string kind, int count) => ContendAsync(kind, count, latencyMs: 2.5, seconds: 4);
+
+    /// <summary>Which instance writes next is random, so a small imbalance shows only over many turns.</summary>
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("counter", 2, 0.2, 4)]
+    [InlineData("counter", 2, 2.5, 20)]
+    [InlineData("counter", 8, 2.5, 20)]
+    [InlineData("queue", 2, 0.2, 4)]
+    [InlineData("queue", 2, 2.5, 20)]
+    [InlineData("config", 2, 0.2, 4)]
+    [InlineData("config", 3, 2.5, 20)]
+    public Task Contending_instances_get_similar_shares_over_many_turns(string kind, int count, double latencyMs, int seconds) =>
+        ContendAsync(kind, count, latencyMs, seconds);
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(3, 10)]
+    public Task Instances_that_drain_one_queue_get_similar_shares(int count, double latencyMs) =>
         Scenario.PlayAsync(async site =>
         {
-            // Who comes next is chance, so that only many turns can tell.
-            TimeSpan end = TimeSpan.FromSeconds(latencyMs < 1 ? 4 : 20);
+            const int messages = 600;
+            Coordination[] instances = site.StartDistant(count, latencyMs);
+            for (int i = 0; i < messages; i += 100)
+            {
+                await instances[0].Queues.EnqueueAsync("q", [.. Enumerable.Repeat(new NewMessage("1"u8.ToArray()), 100)], null, default);
+            }
+
+            int[] shares = await Task.WhenAll(instances.Select(DrainAsync));
+
+            Assert.Equal(messages, shares.Sum());
+            Assert.True(shares.Min() > shares.Max() / 3, string.Join(", ", shares));
+
+            static async Task<int> DrainAsync(Coordination instance)
+            {
+                int share = 0;
+                while (
+                    await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, TimeSpan.FromHours(1), null, default) is { Count: > 0 } leased
+                )
+                {
+                    share += leased.Count;
+                }
+
+                return share;
+            }
+        });
+
+    private static Task ContendAsync(string kind, int count, double latencyMs, int seconds) =>
+        Scenario.PlayAsync(async site =>
+        {
+            TimeSpan end = TimeSpan.FromSeconds(seconds);
             Coordination[] instances = site.StartDistant(count, latencyMs);
             int[] changes = new int[count];
 
-            // A change that is refused for too long throws.
+            // A starved change would throw at its deadline.
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 64)
@@ -53,7 +101,7 @@ public sealed class TurnTakingTests
     [Theory]
     [InlineData(2, 0.2)]
     [InlineData(3, 2.5)]
-    public Task An_instance_has_its_turn_though_it_has_transactions_on_the_same(int count, double latencyMs) =>
+    public Task Instance_that_also_runs_transactions_on_the_resource_is_not_starved(int count, double latencyMs) =>
         Scenario.PlayAsync(async site =>
         {
             TimeSpan end = TimeSpan.FromSeconds(4);
@@ -76,7 +124,7 @@ public sealed class TurnTakingTests
                     })
             );
 
-            // A change that is refused for too long throws.
+            // A starved change would throw at its deadline.
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 8 * count)

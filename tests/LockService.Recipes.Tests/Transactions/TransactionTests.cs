@@ -1,8 +1,15 @@
 using System.Text;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Tests.Elections;
+using LockService.Recipes.Tests.Queues;
+using LockService.Recipes.Transactions;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Recipes.Tests;
+namespace LockService.Recipes.Tests.Transactions;
 
 public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
@@ -17,7 +24,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task A_consumer_acknowledges_counts_stores_and_releases_at_once_and_only_while_it_holds_its_lock()
+    public async Task Ack_increment_put_and_release_commit_together_only_while_the_lease_is_held()
     {
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
@@ -59,7 +66,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Operations_act_on_what_those_before_them_left_and_a_refusal_undoes_all()
+    public async Task Operations_see_earlier_effects_and_one_rejection_undoes_all()
     {
         Coordination one = _instances.Start();
         TransactionOperation[] steps =
@@ -75,18 +82,18 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         ];
 
         var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [], steps));
-        var refused = Assert.IsType<TransactionAnswer.Refused>(await RunAsync(one, [], [.. steps, new TransactionOperation.Pass("f", 6)]));
+        var refused = Assert.IsType<TransactionAnswer.Rejected>(await RunAsync(one, [], [.. steps, new TransactionOperation.Pass("f", 6)]));
 
         Assert.Equal([5, 7, 7], done.Results.Take(3).Select(result => result.Value));
         Assert.Null(done.Results[3].Config);
         Assert.Equal((2L, "2"), (done.Results[6].Config!.Version, Encoding.UTF8.GetString(done.Results[6].Body!.Value.Span)));
         Assert.Equal(done.Results[2].Version, (await one.Counters.GetAsync("c", default))!.Version);
-        Assert.Equal((8, OperationRefusal.StaleToken, 7), (refused.Index, refused.Result.Refusal, refused.Result.Value));
+        Assert.Equal((8, OperationRejection.StaleToken, 7), (refused.Index, refused.Result.Rejection, refused.Result.Value));
         Assert.Equal(2, (await one.Configuration.ListVersionsAsync("k", default))!.Count);
     }
 
     [Fact]
-    public async Task Transfers_under_load_keep_their_sum_which_every_transaction_of_reads_sees()
+    public async Task Read_only_transactions_see_a_constant_sum_during_concurrent_transfers()
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
         foreach (string name in s_accounts)
@@ -108,7 +115,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
                     }
                     catch (StoreUnavailableException)
                     {
-                        // It kept changing: nothing was seen.
+                        // No consistent snapshot was found before the deadline, so there is nothing to check.
                     }
                 }
             })
@@ -134,7 +141,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Increments_of_others_go_on_beside_transactions_on_the_same_counter()
+    public async Task Increments_and_transactions_on_the_same_counter_all_complete()
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
 
@@ -166,7 +173,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Conditions_on_configuration_and_on_terms_decide_what_is_done()
+    public async Task Conditions_on_configuration_keys_terms_and_counters_select_the_branch()
     {
         Coordination one = _instances.Start();
         Leadership leader = await ElectionTests.ElectedAsync(one.Elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
@@ -189,7 +196,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Keys_that_go_with_a_lease_can_be_used_in_the_transaction_that_ends_it()
+    public async Task Bound_keys_can_be_changed_in_the_transaction_that_releases_their_lease()
     {
         Coordination one = _instances.Start();
         string lease = (
@@ -228,7 +235,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task A_leader_stores_its_state_and_steps_down_at_once()
+    public async Task Leader_stores_its_state_and_resigns_in_one_transaction()
     {
         Coordination one = _instances.Start();
         Leadership leader = await ElectionTests.ElectedAsync(one.Elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
@@ -246,7 +253,7 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task A_message_that_leaves_a_full_queue_makes_room_for_the_next_one()
+    public async Task Ack_frees_capacity_for_an_enqueue_in_the_same_transaction()
     {
         Coordination one = _instances.Start();
         await one.Queues.SetAsync("full", new QueueSettings { MaxLength = 1 }, StateCondition.None, null, default);
@@ -254,14 +261,17 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         LeasedMessage[] message = [.. await one.Queues.DequeueAsync("full", 1, s_long, s_long, null, default)];
         TransactionOperation next = new TransactionOperation.Enqueue("full", [new NewMessage(QueueTests.Bodies(1)[0])]);
 
-        Assert.Equal(OperationRefusal.QueueFull, Assert.IsType<TransactionAnswer.Refused>(await RunAsync(one, [], [next])).Result.Refusal);
+        Assert.Equal(
+            OperationRejection.QueueFull,
+            Assert.IsType<TransactionAnswer.Rejected>(await RunAsync(one, [], [next])).Result.Rejection
+        );
         Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [], [new TransactionOperation.Ack("full", [message[0].LeaseId]), next]));
 
         Assert.Equal(1, (await one.Queues.GetAsync("full", default))!.Ready);
     }
 
     [Fact]
-    public async Task Counters_that_never_rest_are_read_with_others_of_the_same_moment()
+    public async Task Continuously_written_counters_can_be_read_in_one_snapshot()
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
         using var stop = new CancellationTokenSource();

@@ -2,9 +2,9 @@ using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Clients;
 
-/// <summary>An answer as a client over HTTP sees it.</summary>
-/// <param name="Status">The status that the API gives it; 0 without an answer.</param>
-/// <param name="Value">What was answered.</param>
+/// <summary>A response as an HTTP client would see it.</summary>
+/// <param name="Status">The HTTP status that the API would return, or 0 if no response arrived.</param>
+/// <param name="Value">The response's content.</param>
 internal readonly record struct Answer<T>(int Status, T? Value = default)
 {
     internal const int Ok = 200;
@@ -15,21 +15,21 @@ internal readonly record struct Answer<T>(int Status, T? Value = default)
     internal const int Unavailable = 503;
     internal const int Unknown = 504;
 
-    /// <summary>Stands for the API's 409 with the code <c>idempotency-in-progress</c>, which only a caller who repeats can get.</summary>
+    /// <summary>Stands for the API's <c>409 idempotency-in-progress</c>, to distinguish it from <see cref="Held"/>.</summary>
     internal const int InProgress = 425;
 
-    /// <summary>What it tells.</summary>
+    /// <summary>What the status implies about the request's effect.</summary>
     internal CallOutcome Outcome =>
         Status switch
         {
             Ok => CallOutcome.Done,
             0 or Unknown or InternalError => CallOutcome.Unknown,
-            _ => CallOutcome.Refused,
+            _ => CallOutcome.Rejected,
         };
 
-    /// <summary>Whether a request under a key is to be sent again.</summary>
+    /// <summary>Whether a request with an idempotency key should be retried.</summary>
     internal bool NeedsRepetition => Status is 0 or Unknown or Unavailable or InProgress;
 
-    /// <summary>Whether the request may have been carried out although nobody said so.</summary>
+    /// <summary>Whether the outcome is unknown: there was no response, or it was 504.</summary>
     internal bool IsOpen => Status is 0 or Unknown;
 }

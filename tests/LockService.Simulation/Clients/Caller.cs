@@ -4,55 +4,55 @@ using LockService.Simulation.Machines;
 
 namespace LockService.Simulation.Clients;
 
-/// <summary>What becomes of a request on its way to an instance.</summary>
+/// <summary>The fault injected into one client request.</summary>
 internal enum CallFate
 {
-    /// <summary>It arrives, and so does its answer.</summary>
+    /// <summary>No fault.</summary>
     Answered,
 
-    /// <summary>The connection breaks before it arrives.</summary>
+    /// <summary>The connection breaks before the request arrives.</summary>
     Lost,
 
-    /// <summary>The connection breaks when it has arrived.</summary>
+    /// <summary>The connection breaks after the request has arrived, which cancels its handler.</summary>
     Broken,
 
-    /// <summary>It is carried out, and its answer is lost.</summary>
+    /// <summary>The request is executed, but its response is lost.</summary>
     Unanswered,
 }
 
 /// <summary>
-/// The way from clients to instances, as HTTP is one: requests and answers take their time or are lost, callers hang up, and where nobody listens
-/// another instance is asked.
+/// Simulates the HTTP layer between clients and instances: latency, lost requests and responses, client disconnects, timeouts, and failover
+/// to another instance if one is not listening.
 /// </summary>
 internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<ServiceInstance>> instances)
 {
-    /// <summary>How long a client waits for an answer beyond the time that it asked the service to wait.</summary>
+    /// <summary>The request timeout, in addition to any wait that the request asks for.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan s_connectPause = TimeSpan.FromMilliseconds(50);
 
     private readonly List<string> _unexpected = [];
 
-    /// <summary>Requests so far, repetitions under the same key not counted again.</summary>
+    /// <summary>The number of requests so far, excluding retries.</summary>
     internal int Operations { get; private set; }
 
-    /// <summary>Answers that are not in the contract, one sentence each.</summary>
+    /// <summary>One message per response that violated the API contract.</summary>
     internal IReadOnlyList<string> Unexpected => _unexpected;
 
     internal Func<TimeSpan> Latency { get; set; } = () => TimeSpan.FromMilliseconds(0.2);
 
-    /// <summary>Decides over each request.</summary>
+    /// <summary>Chooses the fault for each request.</summary>
     internal Func<CallFate> Fate { get; set; } = () => CallFate.Answered;
 
-    /// <summary>A request under a key. Each repetition needs a new one.</summary>
+    /// <summary>Creates the idempotency key of one attempt. The object cannot be reused, so call this again for each retry.</summary>
     internal static KeyedRequest Key(string scope, string key) => new(scope, key, new byte[SHA256.HashSizeInBytes]);
 
-    /// <summary>Asks an instance.</summary>
-    /// <param name="number">Which one, by turns.</param>
-    /// <param name="call">What the API does for the request. It is cancelled when the caller is gone.</param>
-    /// <param name="wait">How long the service is to wait before it answers.</param>
-    /// <param name="repeats">Whether it is a repetition.</param>
-    /// <param name="hangUp">The client's own cancellation.</param>
+    /// <summary>Sends one request.</summary>
+    /// <param name="number">The index of the instance to try first, modulo the number of instances.</param>
+    /// <param name="call">The request handler, which runs on the instance. Its token is cancelled when the client disconnects.</param>
+    /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
+    /// <param name="repeats">True for a retry, which is not counted in <see cref="Operations"/>.</param>
+    /// <param name="hangUp">Disconnects the client.</param>
     internal async Task<Answer<T>> AskAsync<T>(
         int number,
         Func<Coordination, CancellationToken, Task<Answer<T>>> call,
@@ -68,16 +68,16 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
             IReadOnlyList<ServiceInstance> all = instances();
             if (all[number++ % all.Count] is { IsListening: true, Machine.IsAlive: true } instance)
             {
-                return await SendAsync(instance, call, new TimeSpan(patience - agenda.Now), hangUp).ConfigureAwait(false);
+                return await SendAsync(instance, call, new TimeSpan(patience - agenda.Now), hangUp);
             }
 
-            await Task.Delay(s_connectPause, outside.Clock, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(s_connectPause, outside.Clock, CancellationToken.None);
         }
 
         return default;
     }
 
-    /// <summary>Remembers something that no client should see.</summary>
+    /// <summary>Adds a message to <see cref="Unexpected"/>.</summary>
     internal void Report(string sentence) => _unexpected.Add(sentence);
 
     private async Task<Answer<T>> SendAsync<T>(
@@ -109,7 +109,7 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
         async Task ServeAsync()
         {
             instance.Serving++;
-            Answer<T> given = await CarryAsync(() => call(instance.Coordination, aborted.Token), aborted.Token).ConfigureAwait(false);
+            Answer<T> given = await ExecuteAsync(() => call(instance.Coordination, aborted.Token), aborted.Token);
             instance.Serving--;
             agenda.After(Latency(), () => answer.TrySetResult(fate == CallFate.Unanswered ? default : given));
         }
@@ -124,16 +124,16 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
         });
         using (hangUp.Register(Break))
         {
-            return await answer.Task.ConfigureAwait(false);
+            return await answer.Task;
         }
     }
 
-    /// <summary>What the API makes of the exceptions that the recipes document.</summary>
-    private async Task<Answer<T>> CarryAsync<T>(Func<Task<Answer<T>>> call, CancellationToken aborted)
+    /// <summary>Runs a handler and maps the recipes' exceptions to status codes, as the API does.</summary>
+    private async Task<Answer<T>> ExecuteAsync<T>(Func<Task<Answer<T>>> call, CancellationToken aborted)
     {
         try
         {
-            return await call().ConfigureAwait(false);
+            return await call();
         }
         catch (Exception e) when (e is StoreUnavailableException or DrainingException)
         {

@@ -4,7 +4,7 @@ using LockService.Simulation.Network;
 
 namespace LockService.Simulation.Clients;
 
-/// <summary>An instance of the service, with a machine of its own.</summary>
+/// <summary>A simulated instance of the service, running on its own <see cref="Machines.Machine"/>.</summary>
 internal sealed class ServiceInstance(Machine machine, Coordination coordination, IReadOnlyList<SimulatedSession> sessions)
 {
     private static readonly TimeSpan s_drainDelay = TimeSpan.FromSeconds(1);
@@ -15,31 +15,33 @@ internal sealed class ServiceInstance(Machine machine, Coordination coordination
 
     internal Coordination Coordination => coordination;
 
-    /// <summary>Its sessions with ZooKeeper; those that have ended included.</summary>
+    /// <summary>All its ZooKeeper sessions, including ended ones.</summary>
     internal IReadOnlyList<SimulatedSession> Sessions => sessions;
 
-    /// <summary>Whether it takes connections.</summary>
+    /// <summary>Whether it accepts new requests.</summary>
     internal bool IsListening { get; private set; } = true;
 
-    /// <summary>Whether it was told to end.</summary>
+    /// <summary>Whether its graceful shutdown has begun.</summary>
     internal bool IsEnding { get; private set; }
 
-    /// <summary>Requests under way.</summary>
+    /// <summary>The number of requests in flight.</summary>
     internal int Serving { get; set; }
 
-    /// <summary>Shuts it down in the order in which the service does that.</summary>
+    /// <summary>
+    /// Shuts the instance down with the same steps as the real service: drain, stop listening, wait for requests, dispose.
+    /// </summary>
     internal async Task ShutDownAsync()
     {
         IsEnding = true;
         coordination.Drain();
-        await Task.Delay(s_drainDelay, machine.Clock).ConfigureAwait(false);
+        await Task.Delay(s_drainDelay, machine.Clock);
         IsListening = false;
         for (TimeSpan waited = default; Serving > 0 && waited < s_finishing; waited += s_look)
         {
-            await Task.Delay(s_look, machine.Clock).ConfigureAwait(false);
+            await Task.Delay(s_look, machine.Clock);
         }
 
-        await coordination.DisposeAsync().ConfigureAwait(false);
+        await coordination.DisposeAsync();
         machine.Kill();
     }
 }

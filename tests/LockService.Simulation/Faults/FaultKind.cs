@@ -1,47 +1,47 @@
 namespace LockService.Simulation.Faults;
 
-/// <summary>What can go wrong.</summary>
+/// <summary>The faults that the simulation injects.</summary>
 internal enum FaultKind
 {
-    /// <summary>A connection to ZooKeeper breaks, and what was sent on it does not arrive.</summary>
+    /// <summary>A ZooKeeper connection breaks, and the requests in transit are lost.</summary>
     RequestLost,
 
-    /// <summary>A connection to ZooKeeper breaks; what was sent on it arrives, and its answer does not.</summary>
+    /// <summary>A ZooKeeper connection breaks. The requests in transit arrive, but their replies are lost.</summary>
     AnswerLost,
 
-    /// <summary>What an instance sends to ZooKeeper is held up, and arrives later or on a connection that is given up.</summary>
+    /// <summary>Traffic from an instance to ZooKeeper is delayed, possibly until after the client has abandoned the connection.</summary>
     RequestsHeld,
 
-    /// <summary>The same for what ZooKeeper sends.</summary>
+    /// <summary>Traffic from ZooKeeper to an instance is delayed.</summary>
     AnswersHeld,
 
-    /// <summary>Both.</summary>
+    /// <summary>Traffic in both directions is delayed.</summary>
     Silence,
 
-    /// <summary>An instance stands still.</summary>
+    /// <summary>An instance is paused, as by SIGSTOP or a long garbage collection.</summary>
     Freeze,
 
-    /// <summary>An instance dies.</summary>
+    /// <summary>An instance crashes and is restarted later.</summary>
     Kill,
 
-    /// <summary>An instance is shut down.</summary>
+    /// <summary>An instance shuts down gracefully and is restarted later.</summary>
     ShutDown,
 
-    /// <summary>A session is ended from outside.</summary>
+    /// <summary>An instance's ZooKeeper session expires.</summary>
     Expiry,
 
-    /// <summary>The ZooKeeper dies.</summary>
+    /// <summary>ZooKeeper crashes and is restarted later.</summary>
     ServerDies,
 
-    /// <summary>Its disk is slow.</summary>
+    /// <summary>ZooKeeper's disk is slow.</summary>
     SlowDisk,
 
-    /// <summary>Everything on the way to it and back takes long.</summary>
+    /// <summary>The network between the instances and ZooKeeper is slow.</summary>
     SlowNetwork,
 
-    /// <summary>The follower, if there is one, is far behind.</summary>
+    /// <summary>The follower, if there is one, lags far behind the leader.</summary>
     SlowFollower,
 
-    /// <summary>Connections of clients break, before a request, before its answer, or in between.</summary>
+    /// <summary>Client connections break before, during or after the execution of a request.</summary>
     CallsLost,
 }

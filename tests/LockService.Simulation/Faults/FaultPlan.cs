@@ -3,13 +3,14 @@ using LockService.Simulation.Network;
 
 namespace LockService.Simulation.Faults;
 
-/// <summary>
-/// Breaks things in one history. Which kinds of faults there are, and how many, is different in each: a history with few kinds gets further into
-/// what these lead to. Faults strike at moments at which something is under way.
-/// </summary>
+/// <summary>Injects the faults of one history, at moments when a ZooKeeper request or reply is in transit.</summary>
+/// <remarks>
+/// Each history enables a random subset of the fault kinds and a random fault rate (swarm testing). A history with few kinds explores their
+/// consequences more deeply than one with all of them.
+/// </remarks>
 internal sealed class FaultPlan
 {
-    /// <summary>About so many moments there are in a history.</summary>
+    /// <summary>The approximate number of injection points in a history, used to turn a fault count into a probability.</summary>
     private const double Moments = 3_000;
 
     private const double LeastMs = 1;
@@ -36,11 +37,11 @@ internal sealed class FaultPlan
         };
         _kinds = [.. Enum.GetValues<FaultKind>().Where(_ => _random.Next(3) == 0)];
         _chance = _kinds.Length == 0 ? 0 : most / Moments;
-        // Clients who are kept from ending make more moments, and those more faults.
+        // Cap the total. Faults cause retries, retries add injection points, and those would cause yet more faults.
         _most = 2 * most;
         _lostCalls = most > 0 && _kinds.Contains(FaultKind.CallsLost) ? 0.02 * most : 0;
         _kinds = [.. _kinds.Except([FaultKind.CallsLost])];
-        cluster.Moment = Perhaps;
+        cluster.Moment = MaybeInject;
         cluster.Server.Fate = FateOfWrite;
         cluster.Caller.Fate = FateOfCall;
     }
@@ -49,12 +50,12 @@ internal sealed class FaultPlan
 
     private TimeSpan Now => new(_cluster.Agenda.Now);
 
-    /// <summary>Nothing new breaks from now on. What is broken becomes whole by itself, see <see cref="FaultTimes.Settled"/>.</summary>
+    /// <summary>Stops injecting faults. Active faults end on their own by <see cref="FaultTimes.Settled"/>.</summary>
     internal void End() => _isOver = true;
 
     private bool Strikes(double chance) => !_isOver && chance > 0 && Times.Count < _most && _random.NextDouble() < chance;
 
-    private void Perhaps(SimulatedSession session, bool hasSent)
+    private void MaybeInject(SimulatedSession session, bool hasSent)
     {
         if (_kinds.Length == 0 || !Strikes(_chance))
         {
@@ -64,7 +65,7 @@ internal sealed class FaultPlan
         FaultKind kind = _kinds[_random.Next(_kinds.Length)];
         if (hasSent)
         {
-            // The instance is in the middle of something; the bytes have not arrived yet.
+            // Inject the fault in a separate step: the instance is still inside its send, and the data has not arrived yet.
             _cluster.Agenda.At(_cluster.Agenda.Now, () => Strike(kind, session));
         }
         else
@@ -122,7 +123,8 @@ internal sealed class FaultPlan
                 _cluster.Agenda.After(time, instance.Machine.Resume);
                 break;
             case FaultKind.Kill when instance.Machine.IsAlive:
-                // Its waiters stay until its session has ended, and then somebody has to find the leases that it has timed.
+                // The effects last until the instance's session expires. Only then are its waiters dropped and its leases tracked by
+                // another instance.
                 Note(kind, place, time + _cluster.Options.SessionTimeout);
                 instance.Machine.Kill();
                 _cluster.Agenda.After(time, () => _cluster.Start(place));
@@ -170,7 +172,7 @@ internal sealed class FaultPlan
     {
         try
         {
-            await instance.ShutDownAsync().ConfigureAwait(false);
+            await instance.ShutDownAsync();
         }
         catch (Exception e)
         {
@@ -179,7 +181,8 @@ internal sealed class FaultPlan
     }
 
     /// <summary>
-    /// Afterwards sessions need up to two thirds of their timeouts to notice that a connection is dead, and a few seconds to make the next one.
+    /// Records a fault. The recovery period adds two thirds of the session timeout to detect a dead connection, and a few seconds to
+    /// reconnect.
     /// </summary>
     private void Note(FaultKind kind, int place, TimeSpan lasts, string? what = null)
     {

@@ -2,34 +2,35 @@ using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Faults;
 
-/// <summary>When something was broken, and how late leases may end because of that.</summary>
+/// <summary>Records when faults were active, and derives how late leases may expire as a result.</summary>
 internal sealed class FaultTimes
 {
     /// <summary>
-    /// While nothing is broken: an instance looks at its leases every 25 ms, and then there are a read, the change, and the way to the next holder.
+    /// The permitted overshoot without faults: up to 25 ms until the expiry check, then a read, a write, and the response to the next
+    /// holder.
     /// </summary>
     private static readonly TimeSpan s_calm = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>So many ways to ZooKeeper and back are among them, if one of the changes has to be made again.</summary>
+    /// <summary>The number of ZooKeeper round trips from an expiry to the next grant, allowing for one retried write.</summary>
     private const int RoundTrips = 6;
 
-    /// <summary>How long calls to ZooKeeper that were under way may go on.</summary>
+    /// <summary>How long ZooKeeper calls that were in flight at the end of a fault may still take.</summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(3);
 
     private readonly List<(TimeSpan From, TimeSpan To)> _times = [];
     private TimeSpan _whole;
 
-    /// <summary>When nothing is broken any more, and nothing that was under way then can have an effect.</summary>
+    /// <summary>The time by which all faults have ended and no request affected by them can still take effect.</summary>
     internal TimeSpan Settled => _whole + s_settling;
 
     internal int Count => _times.Count;
 
-    /// <summary>Whether anything was broken in some time.</summary>
+    /// <summary>Whether any fault, including its recovery period, overlaps the interval.</summary>
     internal bool Touch(TimeSpan from, TimeSpan to) => _times.Exists(time => time.From <= to && time.To >= from);
 
-    /// <param name="from">When it began.</param>
-    /// <param name="whole">When what it broke is whole again.</param>
-    /// <param name="to">When the service has noticed that.</param>
+    /// <param name="from">When the fault began.</param>
+    /// <param name="whole">When the fault ended.</param>
+    /// <param name="to">When the service has recovered from it at the latest.</param>
     internal void Add(TimeSpan from, TimeSpan whole, TimeSpan to)
     {
         _times.Add((from, to));
@@ -37,10 +38,11 @@ internal sealed class FaultTimes
     }
 
     /// <summary>
-    /// How late a lease may end. Instances that come back count it from then on, so that one which was running during a fault may last once more.
+    /// Returns the overshoot limit for each expired lease. After an outage instances restart the TTL, so a lease that overlapped a fault
+    /// may last one full TTL beyond the recovery.
     /// </summary>
-    /// <param name="drift">By how much instances' clocks may be wrong; leases are recorded as so much shorter than they are.</param>
-    /// <param name="distance">How long a message takes to ZooKeeper.</param>
+    /// <param name="drift">The maximum rate error of the instances' clocks. Recorded TTLs are shortened by this fraction.</param>
+    /// <param name="distance">The one-way latency to ZooKeeper.</param>
     internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance) =>
         lease =>
         {

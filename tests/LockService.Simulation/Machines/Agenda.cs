@@ -1,16 +1,23 @@
 namespace LockService.Simulation.Machines;
 
-/// <summary>
-/// Virtual time, and all that happens in it. While the thread pool has work no time passes; when it has none, the next step is taken, by its time and
-/// then by its number. With one thread in the pool, the whole order follows from the steps.
-/// </summary>
-/// <param name="random">Decides when threads lag behind.</param>
+/// <summary>The discrete-event scheduler that drives virtual time.</summary>
+/// <remarks>
+/// <para>
+/// Events (steps) run in order of time, and then in order of scheduling. The next step runs only when the thread pool is idle, so no
+/// virtual time passes while code is running, unless <see cref="Lag"/> says otherwise.
+/// </para>
+/// <para>
+/// Threading: the process must have exactly one thread-pool thread (see <see cref="Runs.WorkerProcess"/>). The scheduler is itself a work
+/// item that re-queues itself behind all pending work. The order of execution is therefore fully determined by the seed.
+/// </para>
+/// </remarks>
+/// <param name="random">Decides when pending thread-pool work is delayed.</param>
 internal sealed class Agenda(Random random) : IThreadPoolWorkItem
 {
-    /// <summary>How long work for the thread pool may have to wait, while other things happen.</summary>
+    /// <summary>How far virtual time may advance in one step while thread-pool work is pending.</summary>
     private static readonly long s_lag = TimeSpan.FromMilliseconds(2).Ticks;
 
-    /// <summary>A play that takes longer than this loops for ever.</summary>
+    /// <summary>A run with more steps than this is considered an endless loop.</summary>
     private const long MostSteps = 1_000_000;
 
     private readonly PriorityQueue<Action, (long Time, long Number)> _steps = new();
@@ -18,32 +25,35 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
     private long _number;
     private Task _play = Task.CompletedTask;
 
-    /// <summary>The present moment, in ticks of <see cref="TimeSpan"/>.</summary>
+    /// <summary>The current virtual time, in <see cref="TimeSpan"/> ticks.</summary>
     internal long Now { get; private set; }
 
-    /// <summary>How many steps were taken.</summary>
+    /// <summary>The number of steps executed.</summary>
     internal long Steps { get; private set; }
 
-    /// <summary>How often, of 1, what a step has set going has to wait for a thread until the next step is taken. Default 0, range 0 to below 1.</summary>
+    /// <summary>
+    /// The probability that the next step runs before pending thread-pool work, which simulates scheduling delays. From 0 (default) to
+    /// below 1.
+    /// </summary>
     internal double Lag { get; init; }
 
-    /// <summary>Called whenever all has been done that can be done at this moment.</summary>
+    /// <summary>Called before each step, when no more work is ready at the current time.</summary>
     internal Action Idle { get; set; } = static () => { };
 
-    /// <summary>Adds a step.</summary>
+    /// <summary>Schedules a step at an absolute time, in ticks.</summary>
     internal void At(long time, Action step) => _steps.Enqueue(step, (Math.Max(time, Now), _number++));
 
-    /// <summary>Adds a step.</summary>
+    /// <summary>Schedules a step after a delay.</summary>
     internal void After(TimeSpan time, Action step) => At(Now + time.Ticks, step);
 
-    /// <summary>Runs until the play is over.</summary>
-    /// <exception cref="InvalidOperationException">The play does not end.</exception>
+    /// <summary>Advances virtual time until the task returned by <paramref name="play"/> completes.</summary>
+    /// <exception cref="InvalidOperationException">The task deadlocked or exceeded the step limit.</exception>
     internal async Task RunAsync(Func<Task> play)
     {
         _play = play();
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        await _over.Task.ConfigureAwait(false);
-        await _play.ConfigureAwait(false);
+        await _over.Task;
+        await _play;
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -52,7 +62,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
         {
             if (Advance())
             {
-                // Behind all that the last steps have set going.
+                // Re-queue behind the work that the last steps have started.
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             }
             else
@@ -66,7 +76,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
         }
     }
 
-    /// <returns>False when the play is over.</returns>
+    /// <returns>False when the run has completed.</returns>
     private bool Advance()
     {
         while (IsReady())
@@ -84,12 +94,12 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
 
             if (!_steps.TryDequeue(out Action? step, out (long Time, long Number) when))
             {
-                throw new InvalidOperationException("Nothing will ever happen again.");
+                throw new InvalidOperationException("Deadlock: the run has not completed and no step is scheduled.");
             }
 
             if (++Steps > MostSteps)
             {
-                throw new InvalidOperationException($"It does not end: {new TimeSpan(Now)} are over.");
+                throw new InvalidOperationException($"The run exceeded the step limit after {new TimeSpan(Now)} of virtual time.");
             }
 
             Now = when.Time;
@@ -99,7 +109,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Whether the next step can be taken: nothing is left to do, or that has to wait.</summary>
+    /// <summary>Whether the next step may run: the thread pool is idle, or its pending work is randomly delayed.</summary>
     private bool IsReady() =>
         ThreadPool.PendingWorkItemCount == 0
         || (Lag > 0 && _steps.TryPeek(out _, out (long Time, long Number) next) && next.Time - Now < s_lag && random.NextDouble() < Lag);

@@ -1,8 +1,8 @@
 namespace LockService.Simulation.Machines;
 
 /// <summary>
-/// A process with a clock of its own, which may run a little too fast or too slow. It can stand still: what should have happened meanwhile happens
-/// when it goes on, all at once and in any order. And it can die.
+/// A simulated process with its own clock, which may run slightly fast or slow. It can be killed or paused. Events that fall into a pause
+/// are delivered in random order when it resumes.
 /// </summary>
 internal sealed class Machine
 {
@@ -10,18 +10,18 @@ internal sealed class Machine
     private readonly Random _random;
     private readonly double _rate;
     private readonly long _offset;
-    private readonly List<Action> _missed = [];
-    private readonly List<Action> _mourners = [];
+    private readonly List<Action> _deferred = [];
+    private readonly List<Action> _onDeath = [];
 
-    /// <param name="agenda">Where it runs.</param>
-    /// <param name="random">Decides about orders.</param>
-    /// <param name="rate">How fast its clock is: 1 for one that is right.</param>
+    /// <param name="agenda">The scheduler.</param>
+    /// <param name="random">Shuffles the events deferred by a pause.</param>
+    /// <param name="rate">The speed of its clock, where 1 is exact.</param>
     internal Machine(Agenda agenda, Random random, double rate = 1)
     {
         _agenda = agenda;
         _random = random;
         _rate = rate;
-        // Monotonic clocks begin at any time, and some code takes 0 for never.
+        // Start the clock at one hour, because some code uses a timestamp of 0 to mean "never".
         _offset = TimeSpan.TicksPerHour - (long)(agenda.Now * rate);
         Clock = new VirtualClock(this);
     }
@@ -34,18 +34,18 @@ internal sealed class Machine
 
     internal bool IsRunning => IsAlive && !IsPaused;
 
-    /// <summary>The time of its clock.</summary>
+    /// <summary>The machine's monotonic time, in ticks.</summary>
     internal long LocalNow => _offset + (long)(_agenda.Now * _rate);
 
-    /// <summary>Has the process do something when so much time has passed on its clock.</summary>
+    /// <summary>Schedules a step after a delay on this machine's clock.</summary>
     internal void After(TimeSpan time, Action step) => _agenda.At(_agenda.Now + (long)Math.Ceiling(time.Ticks / _rate), () => Do(step));
 
-    /// <summary>Does something now, or when the process goes on; never if it is dead.</summary>
+    /// <summary>Runs a step now, defers it if the machine is paused, or drops it if the machine is dead.</summary>
     internal void Do(Action step)
     {
         if (IsPaused)
         {
-            _missed.Add(step);
+            _deferred.Add(step);
         }
         else if (IsAlive)
         {
@@ -58,8 +58,8 @@ internal sealed class Machine
     internal void Resume()
     {
         IsPaused = false;
-        Action[] missed = [.. _missed];
-        _missed.Clear();
+        Action[] missed = [.. _deferred];
+        _deferred.Clear();
         _random.Shuffle(missed);
         foreach (Action step in missed)
         {
@@ -67,17 +67,17 @@ internal sealed class Machine
         }
     }
 
-    /// <summary>Ends the process without a word.</summary>
+    /// <summary>Crashes the process. None of its pending steps will run.</summary>
     internal void Kill()
     {
         if (IsAlive)
         {
             (IsAlive, IsPaused) = (false, false);
-            _missed.Clear();
-            _mourners.ForEach(tell => tell());
+            _deferred.Clear();
+            _onDeath.ForEach(callback => callback());
         }
     }
 
-    /// <summary>Is called at once when the process dies.</summary>
-    internal void OnDeath(Action tell) => _mourners.Add(tell);
+    /// <summary>Registers a callback that runs when the process is killed.</summary>
+    internal void OnDeath(Action callback) => _onDeath.Add(callback);
 }

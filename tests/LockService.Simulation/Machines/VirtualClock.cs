@@ -5,13 +5,16 @@ internal sealed class VirtualClock(Machine machine) : TimeProvider
 {
     private static readonly DateTimeOffset s_epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
+    /// <summary>How far the wall clock is wrong. Changing it makes the wall clock jump; the monotonic clock is unaffected.</summary>
+    internal TimeSpan WallClockError { get; set; }
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
     public override long GetTimestamp() => machine.LocalNow;
 
-    public override DateTimeOffset GetUtcNow() => s_epoch.AddTicks(machine.LocalNow);
+    public override DateTimeOffset GetUtcNow() => s_epoch.AddTicks(machine.LocalNow) + WallClockError;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -2,7 +2,7 @@ using LockService.Simulation.Machines;
 
 namespace LockService.Simulation.Network;
 
-/// <summary>A connection from a session to the server, as the client holds it.</summary>
+/// <summary>A simulated TCP connection from a ZooKeeper session to the server.</summary>
 internal sealed class Connection
 {
     private readonly Agenda _agenda;
@@ -12,11 +12,11 @@ internal sealed class Connection
     private readonly Action<byte[]?> _arrived;
     private ServedClient? _accepted;
 
-    /// <param name="agenda">Where it is.</param>
+    /// <param name="agenda">The scheduler.</param>
     /// <param name="server">The server.</param>
-    /// <param name="client">The machine of the session.</param>
-    /// <param name="latency">How long bytes take.</param>
-    /// <param name="arrived">Takes frames, and null at the end of the connection.</param>
+    /// <param name="client">The machine on which the session runs.</param>
+    /// <param name="latency">Returns the latency of the next send.</param>
+    /// <param name="arrived">Receives each frame for the client, and null when the connection closes.</param>
     internal Connection(Agenda agenda, SimulatedServer server, Machine client, Func<TimeSpan> latency, Action<byte[]?> arrived)
     {
         (_agenda, _server, _client, _latency, _arrived) = (agenda, server, client, latency, arrived);
@@ -29,24 +29,26 @@ internal sealed class Connection
 
     internal Pipe ToClient { get; }
 
-    /// <summary>Is told of each frame that reaches the server, and can break the connection before it does; null at the end of the connection.</summary>
+    /// <summary>
+    /// Called before each frame reaches the server, and with null on close. It may break the connection to drop the frame.
+    /// </summary>
     internal Action<byte[]?> Asked { get; init; } = static _ => { };
 
-    /// <summary>Is told of each frame that is about to reach the session; null at the end of the connection.</summary>
+    /// <summary>Called before each frame reaches the session, and with null on close.</summary>
     internal Action<byte[]?> Answering { get; init; } = static _ => { };
 
-    /// <summary>Whether this side still uses it.</summary>
+    /// <summary>Whether the client has not closed the connection.</summary>
     internal bool IsOpen { get; private set; } = true;
 
-    /// <summary>The session's side closes it; what was sent before still arrives.</summary>
+    /// <summary>Closes the client's side. Data already sent is still delivered.</summary>
     internal void Close()
     {
         IsOpen = false;
         ToServer.End();
     }
 
-    /// <summary>Breaks it. Both sides notice a moment later.</summary>
-    /// <param name="loses">Whether what was sent and has not arrived is lost, or only what comes back.</param>
+    /// <summary>Breaks the connection. Both sides notice after one latency.</summary>
+    /// <param name="loses">Whether requests in transit are lost. Replies in transit are always lost.</param>
     internal void Break(bool loses)
     {
         if (loses)
@@ -56,10 +58,10 @@ internal sealed class Connection
 
         ToClient.Cut();
         _agenda.After(_latency(), () => _accepted?.Close());
-        _agenda.After(_latency(), () => _client.Do(() => TakeIn(null)));
+        _agenda.After(_latency(), () => _client.Do(() => Deliver(null)));
     }
 
-    /// <summary>The machine is gone, and the server hears that its connections are closed.</summary>
+    /// <summary>Closes the connection because the client's process was killed.</summary>
     private void Die()
     {
         if (IsOpen)
@@ -74,7 +76,7 @@ internal sealed class Connection
         _accepted ??= _server.Accept(ToClient);
         if (_accepted is null)
         {
-            // Nobody listens.
+            // The server is down.
             ToClient.End();
             return;
         }
@@ -89,10 +91,10 @@ internal sealed class Connection
     private void Return(byte[]? frame)
     {
         Answering(frame);
-        _client.Do(() => TakeIn(frame));
+        _client.Do(() => Deliver(frame));
     }
 
-    private void TakeIn(byte[]? frame)
+    private void Deliver(byte[]? frame)
     {
         if (IsOpen)
         {

@@ -1,47 +1,47 @@
-using LockService.Node;
-using LockService.Node.Connections;
+using LockService.EmbeddedStore;
+using LockService.EmbeddedStore.Connections;
 using LockService.Simulation.Machines;
 
 namespace LockService.Simulation.Network;
 
 /// <summary>
-/// A second server that does what the leader has done, in the same order, and later. Its clients read an older tree, and hear of changes later; what they
-/// change themselves they see, since it answers a connection's requests in their order.
+/// A follower that applies the leader's transactions in order, after a delay. Its clients get stale reads and late watch events. They still
+/// see their own writes, because each connection's requests are processed in order.
 /// </summary>
 internal sealed class LaggingFollower
 {
     private readonly Agenda _agenda;
-    private readonly NodeCore _core;
+    private readonly ServerCore _core;
     private readonly LeadersClock _clock;
     private readonly Func<TimeSpan> _lag;
     private readonly Queue<Change> _changes = new();
     private long _lastAt;
 
-    /// <param name="agenda">Where it runs.</param>
-    /// <param name="options">The leader's.</param>
-    /// <param name="disk">What the leader's disk had when it started.</param>
-    /// <param name="clock">The leader's.</param>
-    /// <param name="lag">How long the next change takes to come here.</param>
+    /// <param name="agenda">The scheduler.</param>
+    /// <param name="options">The leader's settings.</param>
+    /// <param name="disk">A copy of the leader's disk at start-up.</param>
+    /// <param name="clock">The leader's clock.</param>
+    /// <param name="lag">Returns the replication delay of the next batch.</param>
     internal LaggingFollower(
         Agenda agenda,
-        NodeOptions options,
+        EmbeddedStoreOptions options,
         SortedDictionary<long, byte[]> disk,
         TimeProvider clock,
         Func<TimeSpan> lag
     )
     {
         (_agenda, _clock, _lag) = (agenda, new LeadersClock(clock), lag);
-        _core = new NodeCore(options, _clock, new MemoryStore(disk), Outbox);
+        _core = new ServerCore(options, _clock, new MemoryStore(disk), Outbox);
         new Witness().Follow(_core, Outbox);
         _core.Flush();
     }
 
     internal Outbox Outbox { get; } = new();
 
-    /// <summary>The server has died, and hears of nothing any more.</summary>
+    /// <summary>Whether the follower has crashed, after which it applies nothing.</summary>
     internal bool IsDead { get; set; }
 
-    /// <summary>Changes are committed, and under way to this server.</summary>
+    /// <summary>Schedules changes that the leader has committed.</summary>
     internal void Add(IEnumerable<Change> committed)
     {
         _lastAt = Math.Max(_lastAt, _agenda.Now + _lag().Ticks);
@@ -52,7 +52,7 @@ internal sealed class LaggingFollower
         }
     }
 
-    /// <summary>A client has sent a request, and this server answers what it can by itself.</summary>
+    /// <summary>Serves the client's queued reads, up to the first request that must wait for the leader.</summary>
     internal void Answer(ServedClient client)
     {
         while (client.Waiting.TryPeek(out (byte[] Frame, bool IsOrdered) next) && !next.IsOrdered)
@@ -93,7 +93,9 @@ internal sealed class LaggingFollower
         Answer(client);
     }
 
-    /// <summary>What a node's times say is the same on all servers.</summary>
+    /// <summary>
+    /// Reports the leader's wall-clock time for the change being applied, so that znode timestamps match on both servers.
+    /// </summary>
     private sealed class LeadersClock(TimeProvider clock) : TimeProvider
     {
         internal DateTimeOffset Time { get; set; } = clock.GetUtcNow();
@@ -106,9 +108,9 @@ internal sealed class LaggingFollower
     }
 }
 
-/// <summary>A request that all servers carry out in one order.</summary>
-/// <param name="Client">Whose.</param>
-/// <param name="Frame">The request; null if the client has gone.</param>
-/// <param name="Time">When the leader carried it out.</param>
-/// <param name="Zxid">How far the leader was then.</param>
+/// <summary>A request that the leader and the follower must both apply, in the same order.</summary>
+/// <param name="Client">The client that sent it.</param>
+/// <param name="Frame">The request, or null if the client disconnected.</param>
+/// <param name="Time">When the leader applied it.</param>
+/// <param name="Zxid">The leader's zxid afterwards.</param>
 internal readonly record struct Change(ServedClient Client, byte[]? Frame, DateTimeOffset Time, long Zxid);

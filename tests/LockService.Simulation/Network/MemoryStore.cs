@@ -1,29 +1,35 @@
 using System.Buffers.Binary;
-using LockService.Node.Storage;
+using LockService.EmbeddedStore.Storage;
 
 namespace LockService.Simulation.Network;
 
-/// <summary>The disk of the simulated server: it has what was committed when the server dies, and nothing else.</summary>
-/// <param name="records">What is on it; outlives the server.</param>
+/// <summary>The simulated server's disk. After a crash it contains exactly the committed writes.</summary>
+/// <param name="records">The disk's contents, which survive server restarts.</param>
 internal sealed class MemoryStore(SortedDictionary<long, byte[]> records) : TreeStore(null)
 {
-    protected override IEnumerable<KeyValuePair<long, byte[]>> ReadAll() => records;
-
-    protected override void Write(ReadOnlySpan<byte> entry)
+    protected override void ReadAll(RecordVisitor visitor)
     {
-        while (!entry.IsEmpty)
+        foreach ((long key, byte[] value) in records)
         {
-            long key = BinaryPrimitives.ReadInt64BigEndian(entry);
-            int length = BinaryPrimitives.ReadInt32BigEndian(entry[sizeof(long)..]);
-            entry = entry[(sizeof(long) + sizeof(int))..];
+            visitor(key, value);
+        }
+    }
+
+    protected override void Write(ReadOnlySpan<byte> batch)
+    {
+        while (!batch.IsEmpty)
+        {
+            long key = BinaryPrimitives.ReadInt64BigEndian(batch);
+            int length = BinaryPrimitives.ReadInt32BigEndian(batch[sizeof(long)..]);
+            batch = batch[(sizeof(long) + sizeof(int))..];
             if (length < 0)
             {
                 records.Remove(key);
                 continue;
             }
 
-            records[key] = entry[..length].ToArray();
-            entry = entry[length..];
+            records[key] = batch[..length].ToArray();
+            batch = batch[length..];
         }
     }
 }

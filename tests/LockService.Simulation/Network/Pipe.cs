@@ -3,20 +3,20 @@ using LockService.Simulation.Machines;
 
 namespace LockService.Simulation.Network;
 
-/// <summary>One direction of a connection: frames arrive in their order, sooner or later, or never.</summary>
-/// <param name="agenda">Where they travel.</param>
-/// <param name="latency">How long the next one takes.</param>
-/// <param name="arrive">Takes a frame, without the length before it; null at the end of the connection.</param>
+/// <summary>One direction of a simulated connection. Frames can be delayed or cut off, but are never reordered.</summary>
+/// <param name="agenda">The scheduler.</param>
+/// <param name="latency">Returns the latency of the next send.</param>
+/// <param name="arrive">Receives each frame without its length prefix, and null when the connection closes.</param>
 internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?> arrive)
 {
-    private readonly Queue<(long At, byte[]? Frame)> _underWay = new();
+    private readonly Queue<(long At, byte[]? Frame)> _inTransit = new();
     private long _lastAt;
     private long _heldUntil;
 
-    /// <summary>Whether nothing arrives any more.</summary>
+    /// <summary>Whether the pipe has been cut.</summary>
     internal bool IsCut { get; private set; }
 
-    /// <summary>Sends frames, each with its length before it.</summary>
+    /// <summary>Sends one or more length-prefixed frames.</summary>
     internal void Send(ReadOnlySpan<byte> frames)
     {
         _lastAt = Math.Max(_lastAt, agenda.Now + latency().Ticks);
@@ -28,25 +28,25 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
         }
     }
 
-    /// <summary>Tells the other side, behind all that was sent, that nothing more will come.</summary>
+    /// <summary>Signals the end of the stream, after all frames sent so far.</summary>
     internal void End() => Add(null);
 
-    /// <summary>Nothing arrives before that; all of it arrives afterwards.</summary>
+    /// <summary>Delays all delivery for the given time.</summary>
     internal void Hold(TimeSpan time) => _heldUntil = Math.Max(_heldUntil, agenda.Now + time.Ticks);
 
-    /// <summary>What has not arrived yet never will.</summary>
+    /// <summary>Drops all frames in transit and all future ones.</summary>
     internal void Cut()
     {
         IsCut = true;
-        _underWay.Clear();
+        _inTransit.Clear();
     }
 
     private void Add(byte[]? frame)
     {
         if (!IsCut)
         {
-            _underWay.Enqueue((_lastAt, frame));
-            if (_underWay.Count == 1)
+            _inTransit.Enqueue((_lastAt, frame));
+            if (_inTransit.Count == 1)
             {
                 agenda.At(Math.Max(_lastAt, _heldUntil), Deliver);
             }
@@ -66,8 +66,8 @@ internal sealed class Pipe(Agenda agenda, Func<TimeSpan> latency, Action<byte[]?
             return;
         }
 
-        byte[]? frame = _underWay.Dequeue().Frame;
-        if (_underWay.TryPeek(out (long At, byte[]? Frame) next))
+        byte[]? frame = _inTransit.Dequeue().Frame;
+        if (_inTransit.TryPeek(out (long At, byte[]? Frame) next))
         {
             agenda.At(Math.Max(next.At, _heldUntil), Deliver);
         }

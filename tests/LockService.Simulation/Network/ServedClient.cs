@@ -1,11 +1,14 @@
 using System.Buffers.Binary;
-using LockService.Node.Connections;
+using LockService.EmbeddedStore.Connections;
 using LockService.ZooKeeper.Protocol;
 using LockService.ZooKeeper.Session;
 
 namespace LockService.Simulation.Network;
 
-/// <summary>A client's connection as the servers have it: one of them answers, and the other one only takes part in what changes the tree.</summary>
+/// <summary>
+/// The server side of a client's connection. The leader and the follower each have a connection object for it, so that both can apply its
+/// writes, but only one of them replies.
+/// </summary>
 internal sealed class ServedClient
 {
     private readonly Pipe _toClient;
@@ -13,11 +16,11 @@ internal sealed class ServedClient
     private bool _hasBegun;
     private bool _isClosed;
 
-    /// <param name="leader">Of the leader.</param>
-    /// <param name="follower">Of the follower; null if there is none.</param>
-    /// <param name="isBehind">Whether the follower answers.</param>
-    /// <param name="toClient">The way back.</param>
-    /// <param name="closed">Is told of the end.</param>
+    /// <param name="leader">The leader's outbox.</param>
+    /// <param name="follower">The follower's outbox, or null if there is no follower.</param>
+    /// <param name="isBehind">Whether the client is connected to the follower.</param>
+    /// <param name="toClient">The pipe for replies.</param>
+    /// <param name="closed">Called when the connection closes.</param>
     internal ServedClient(Outbox leader, Outbox? follower, bool isBehind, Pipe toClient, Action<ServedClient> closed)
     {
         (IsBehind, _toClient, _closed) = (isBehind, toClient, closed);
@@ -31,13 +34,13 @@ internal sealed class ServedClient
 
     internal bool IsBehind { get; }
 
-    /// <summary>What the follower has not answered yet, and whether it has to wait for the leader with it.</summary>
+    /// <summary>The requests queued at the follower. Ordered requests wait until the leader has committed them.</summary>
     internal Queue<(byte[] Frame, bool IsOrdered)> Waiting { get; } = new();
 
-    /// <summary>Whether the answers are written and never sent.</summary>
+    /// <summary>Whether replies are discarded, to simulate a crash between the commit and the reply.</summary>
     internal bool IsMute { get; set; }
 
-    /// <returns>True the first time: the first frame asks for a session.</returns>
+    /// <returns>True only on the first call, which is for the connect request.</returns>
     internal bool TryBegin() => !_hasBegun && (_hasBegun = true);
 
     internal void Close()
@@ -59,12 +62,12 @@ internal sealed class ServedClient
     }
 }
 
-/// <summary>A client's connection at one server.</summary>
-/// <param name="outbox">The server's.</param>
-/// <param name="client">Hears the answers; null if the other server answers.</param>
+/// <summary>A client's connection as one of the two servers sees it.</summary>
+/// <param name="outbox">That server's outbox.</param>
+/// <param name="client">Receives the replies, or null if the other server replies.</param>
 internal sealed class ServerConnection(Outbox outbox, ServedClient? client) : ClientConnection(outbox, "10.0.0.1")
 {
-    /// <summary>The session that it was given; null until then.</summary>
+    /// <summary>The session from the connect response, or null before it.</summary>
     internal SessionIdentity? Identity { get; private set; }
 
     internal override void Close() => client?.Close();

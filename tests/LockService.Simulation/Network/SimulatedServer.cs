@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using LockService.Node;
-using LockService.Node.Connections;
-using LockService.Node.Storage;
-using LockService.Node.Tree;
+using LockService.EmbeddedStore;
+using LockService.EmbeddedStore.Connections;
+using LockService.EmbeddedStore.Storage;
+using LockService.EmbeddedStore.Tree;
 using LockService.Simulation.Machines;
 using LockService.ZooKeeper.Protocol;
 using LockService.ZooKeeper.Session;
@@ -10,68 +10,74 @@ using LockService.ZooKeeper.Session;
 namespace LockService.Simulation.Network;
 
 /// <summary>
-/// The ZooKeeper of the simulation: the node of the product, with frames that arrive one by one, a disk that takes its time, and a process that dies.
-/// What comes while the disk is busy shares the next write. It may have a follower, which then dies with it.
+/// The simulated ZooKeeper: the embedded store's real server core, with a simulated network, disk latency and crashes. Requests that arrive
+/// during a disk write are committed together in the next one. An optional <see cref="LaggingFollower"/> crashes and restarts with the
+/// leader.
 /// </summary>
 internal sealed class SimulatedServer
 {
-    /// <summary>From the follower to the leader.</summary>
+    /// <summary>The latency from the follower to the leader.</summary>
     private static readonly TimeSpan s_hop = TimeSpan.FromMilliseconds(0.3);
 
     private readonly Agenda _agenda;
     private readonly Random _random;
     private readonly Machine _machine;
-    private readonly NodeOptions _options;
+    private readonly EmbeddedStoreOptions _options;
     private readonly Func<TimeSpan>? _lag;
     private readonly SortedDictionary<long, byte[]> _disk = [];
     private readonly List<ServedClient> _clients = [];
     private readonly List<Change> _uncommitted = [];
 
-    /// <summary>With a follower: when each session was last heard, since no server of itself may do what the other one does not.</summary>
+    /// <summary>
+    /// When each session last sent a frame. With a follower, this class expires sessions itself, so that both servers do so at the same
+    /// zxid.
+    /// </summary>
     private readonly Dictionary<long, (SessionIdentity Session, long HeardAt)> _sessions = [];
 
-    /// <summary>Sessions whose end is not on the disk yet: if the server dies, they are there again.</summary>
+    /// <summary>Sessions whose expiry is not yet on disk. A crash revives them.</summary>
     private readonly List<SessionIdentity> _ending = [];
 
     private Outbox _outbox = new();
-    private NodeCore? _core;
+    private ServerCore? _core;
     private LaggingFollower? _follower;
-    private int _life;
+    private int _incarnation;
     private bool _isFlushing;
     private long _sweptAt;
 
-    /// <param name="agenda">Where it runs.</param>
-    /// <param name="random">Decides which clients the follower gets.</param>
-    /// <param name="options">The node's.</param>
-    /// <param name="lag">How long the follower is behind; null for no follower.</param>
-    internal SimulatedServer(Agenda agenda, Random random, NodeOptions options, Func<TimeSpan>? lag)
+    /// <param name="agenda">The scheduler.</param>
+    /// <param name="random">Decides which clients connect to the follower.</param>
+    /// <param name="options">The embedded store's settings.</param>
+    /// <param name="lag">Returns the follower's replication delay, or null for no follower.</param>
+    internal SimulatedServer(Agenda agenda, Random random, EmbeddedStoreOptions options, Func<TimeSpan>? lag)
     {
         (_agenda, _random, _options, _lag) = (agenda, random, options, lag);
         _machine = new Machine(agenda, random);
-        // The first start makes what all servers share.
-        _ = new NodeCore(options, _machine.Clock, Disk, new Outbox());
+        // Initialize the disk once, so that the leader and the follower start from the same state.
+        _ = new ServerCore(options, _machine.Clock, Disk, new Outbox());
         Start();
     }
 
+    internal VirtualClock Clock => _machine.Clock;
+
     internal bool IsUp => _core is not null;
 
-    /// <summary>What everybody can see of all that was committed.</summary>
+    /// <summary>The record of all committed transactions.</summary>
     internal Witness Witness { get; } = new();
 
-    /// <summary>How long the disk takes for a write.</summary>
+    /// <summary>Returns the duration of the next disk write.</summary>
     internal Func<TimeSpan> DiskTime { get; set; } = () => TimeSpan.FromMilliseconds(0.3);
 
-    /// <summary>Asked before each write to the disk. Whoever lets the server die with it sees to its next start.</summary>
+    /// <summary>Chooses the fault for each disk write. If it crashes the server, the callback must also schedule the restart.</summary>
     internal Func<WriteFate> Fate { get; set; } = () => WriteFate.Answered;
 
-    /// <summary>Everything that is on the disk.</summary>
+    /// <summary>The committed state.</summary>
     internal TreeStore Disk => new MemoryStore(_disk);
 
     internal void Start()
     {
         _outbox = new Outbox();
         _follower = _lag is null ? null : new LaggingFollower(_agenda, _options, new(_disk), _machine.Clock, _lag);
-        _core = new NodeCore(_options, _machine.Clock, Disk, _outbox);
+        _core = new ServerCore(_options, _machine.Clock, Disk, _outbox);
         _isFlushing = false;
         _sweptAt = _agenda.Now;
         Witness.Follow(_core, _outbox);
@@ -82,24 +88,24 @@ internal sealed class SimulatedServer
 
         _ending.Clear();
 
-        int life = ++_life;
-        _machine.After(NodeCore.TickInterval, () => Tick(life));
+        int incarnation = ++_incarnation;
+        _machine.After(ServerCore.TickInterval, () => Tick(incarnation));
     }
 
-    /// <summary>Ends the process: what was not written is gone, and nobody who waits for it is answered.</summary>
+    /// <summary>Crashes the server. Uncommitted writes are lost, and their clients get no reply.</summary>
     internal void Crash()
     {
         _core = null;
         _follower?.IsDead = true;
         _uncommitted.Clear();
-        _life++;
+        _incarnation++;
         foreach (ServedClient client in _clients.ToArray())
         {
             client.Close();
         }
     }
 
-    /// <summary>Accepts a connection; null if nobody listens.</summary>
+    /// <summary>Accepts a connection, or returns null if the server is down.</summary>
     internal ServedClient? Accept(Pipe toClient)
     {
         if (!IsUp)
@@ -132,7 +138,7 @@ internal sealed class SimulatedServer
 
         if (!client.IsBehind)
         {
-            Carry(client, frame);
+            Execute(client, frame);
             return;
         }
 
@@ -140,12 +146,12 @@ internal sealed class SimulatedServer
         client.Waiting.Enqueue((frame, isOrdered));
         if (isOrdered)
         {
-            int life = _life;
+            int incarnation = _incarnation;
             _agenda.After(s_hop, () =>
             {
-                if (life == _life)
+                if (incarnation == _incarnation)
                 {
-                    Carry(client, frame);
+                    Execute(client, frame);
                 }
             });
         }
@@ -155,7 +161,7 @@ internal sealed class SimulatedServer
         }
     }
 
-    /// <summary>Ends a session as its own client could, from another connection.</summary>
+    /// <summary>Ends a session by taking it over on another connection and closing it.</summary>
     internal void Expire(SessionIdentity session)
     {
         if (_core is not null && session.Id != 0)
@@ -166,7 +172,7 @@ internal sealed class SimulatedServer
         }
     }
 
-    /// <summary>Whether both servers must carry it out: what ends a session or changes the tree, and what has to wait for such things.</summary>
+    /// <summary>Whether the request must go through the leader: a write, a session close, or a sync.</summary>
     private static bool IsOrdered(byte[] frame) =>
         (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int)))
             is OpCode.Create
@@ -188,10 +194,10 @@ internal sealed class SimulatedServer
         return frame;
     }
 
-    /// <summary>The leader carries a request out.</summary>
-    private void Carry(ServedClient client, byte[] frame)
+    /// <summary>Executes a request on the leader.</summary>
+    private void Execute(ServedClient client, byte[] frame)
     {
-        if (client.AtLeader.IsEnding)
+        if (client.AtLeader.IsClosing)
         {
             // The session has moved to another connection.
             client.Close();
@@ -210,7 +216,7 @@ internal sealed class SimulatedServer
         FlushSoon();
     }
 
-    /// <summary>Requests of nobody's.</summary>
+    /// <summary>Executes requests on a temporary internal connection, and discards the replies.</summary>
     private void Command(params byte[][] frames)
     {
         var client = new ServedClient(
@@ -220,7 +226,7 @@ internal sealed class SimulatedServer
             new Pipe(_agenda, () => TimeSpan.Zero, static _ => { }),
             static _ => { }
         );
-        Array.ForEach(frames, frame => Carry(client, frame));
+        Array.ForEach(frames, frame => Execute(client, frame));
     }
 
     private void Close(ServedClient client)
@@ -230,7 +236,7 @@ internal sealed class SimulatedServer
             _core?.Disconnected(client.AtLeader);
             if (_core is not null && client.IsBehind)
             {
-                // After the changes that the client has made.
+                // Replicate the disconnect in order, after the client's earlier writes.
                 _uncommitted.Add(new Change(client, null, _machine.Clock.GetUtcNow(), _core.Zxid));
             }
         }
@@ -241,14 +247,14 @@ internal sealed class SimulatedServer
         if (!_isFlushing)
         {
             _isFlushing = true;
-            int life = _life;
-            _agenda.After(DiskTime(), () => Flush(life));
+            int incarnation = _incarnation;
+            _agenda.After(DiskTime(), () => Flush(incarnation));
         }
     }
 
-    private void Flush(int life)
+    private void Flush(int incarnation)
     {
-        if (life != _life)
+        if (incarnation != _incarnation)
         {
             return;
         }
@@ -270,9 +276,9 @@ internal sealed class SimulatedServer
         }
     }
 
-    private void Tick(int life)
+    private void Tick(int incarnation)
     {
-        if (life != _life)
+        if (incarnation != _incarnation)
         {
             return;
         }
@@ -287,10 +293,10 @@ internal sealed class SimulatedServer
             TickForBoth();
         }
 
-        _machine.After(NodeCore.TickInterval, () => Tick(life));
+        _machine.After(ServerCore.TickInterval, () => Tick(incarnation));
     }
 
-    /// <summary>What the node does by itself as time passes, as requests that the follower carries out, too.</summary>
+    /// <summary>Expires sessions and deletes empty containers through ordinary requests, so that the follower applies them too.</summary>
     private void TickForBoth()
     {
         foreach ((long id, (SessionIdentity session, long heardAt)) in _sessions.ToArray())
@@ -316,7 +322,7 @@ internal sealed class SimulatedServer
         Command([
             writer.Written[sizeof(int)..].ToArray(),
             .. tree
-                .Ending.Where(node => node is { Kind: NodeKind.Container, Creations: > 0, ChildCount: 0 })
+                .Expirable.Where(node => node is { Kind: NodeKind.Container, ChildrenCreated: > 0, ChildCount: 0 })
                 .Select(node => Deletion(node.Path)),
             Header(OpCode.CloseSession),
         ]);
@@ -332,15 +338,15 @@ internal sealed class SimulatedServer
     }
 }
 
-/// <summary>What becomes of a write to the server's disk.</summary>
+/// <summary>The fault injected into one disk write.</summary>
 internal enum WriteFate
 {
-    /// <summary>It is done, and the clients are told.</summary>
+    /// <summary>No fault: the write is committed and the clients get their replies.</summary>
     Answered,
 
-    /// <summary>It is done, and the server dies before anybody is told.</summary>
+    /// <summary>The write is committed, but the server crashes before it replies.</summary>
     Unanswered,
 
-    /// <summary>The server dies before it is done.</summary>
+    /// <summary>The server crashes before the write is committed.</summary>
     Lost,
 }

@@ -7,12 +7,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LockService.Simulation.Network;
 
 /// <summary>
-/// A client's session without threads and sockets. What it makes of requests, answers and watches is the product's code; when it connects, pings and
-/// gives up is the same as in <see cref="SessionLoop"/>.
+/// A ZooKeeper client session without threads or sockets. Requests, replies and watches go through the production code. Connecting, pinging
+/// and timeouts mirror <see cref="SessionLoop"/> in virtual time.
 /// </summary>
 internal sealed class SimulatedSession : ClientSession
 {
-    /// <summary>A third of the session timeout is left to an attempt, and an ensemble has three servers: each third attempt ends a round.</summary>
+    /// <summary>
+    /// The session behaves as if the ensemble had three servers: an attempt gets a third of the session timeout, and three attempts are one
+    /// backoff round.
+    /// </summary>
     private const int Servers = 3;
 
     private const int BatchBytes = 64 * 1024;
@@ -35,22 +38,22 @@ internal sealed class SimulatedSession : ClientSession
     {
         _machine = machine;
         _connect = connect;
-        _reader = new ConnectionReader(Requests, Watches, Life, NullLogger.Instance);
+        _reader = new ConnectionReader(Requests, Watches, Liveness, NullLogger.Instance);
         _backoff = new Backoff(options.Clock, random);
         machine.After(TimeSpan.Zero, Connect);
     }
 
-    /// <summary>The present connection; null between two of them.</summary>
+    /// <summary>The current connection, or null while disconnected.</summary>
     internal Connection? Connection { get; private set; }
 
-    /// <summary>Is called when bytes have been sent.</summary>
+    /// <summary>Called after each send.</summary>
     internal Action Sent { get; init; } = static () => { };
 
     internal bool IsOver => Status.State == SessionState.Ended;
 
     private TimeSpan Timeout => Identity.Timeout > TimeSpan.Zero ? Identity.Timeout : Options.SessionTimeout;
 
-    /// <summary>Sends what waits to be sent, as the writer's thread does.</summary>
+    /// <summary>Sends the queued requests, as the writer thread does in production.</summary>
     internal void Write()
     {
         if (_machine.IsRunning && _connectedSince is not null && Requests.HasWork)
@@ -74,12 +77,12 @@ internal sealed class SimulatedSession : ClientSession
     {
         if (Status.State == SessionState.Connected && !_isStopped)
         {
-            await AskToCloseAsync().ConfigureAwait(false);
+            await AskToCloseAsync();
         }
 
         _isStopped = true;
         End(SessionEnd.Closed);
-        await _finished.Task.ConfigureAwait(false);
+        await _finished.Task;
     }
 
     private void Connect()
@@ -101,7 +104,7 @@ internal sealed class SimulatedSession : ClientSession
         {
             if (attempt == _attempts && Connection is not null && _connectedSince is null)
             {
-                Lose("No answer came in time.");
+                Lose("The handshake timed out.");
             }
         });
     }
@@ -123,7 +126,7 @@ internal sealed class SimulatedSession : ClientSession
         var frame = new JuteReader(bytes);
         try
         {
-            SessionEnd? end = _connectedSince is null ? Establish(ref frame) : _reader.TakeIn(ref frame);
+            SessionEnd? end = _connectedSince is null ? Establish(ref frame) : _reader.ProcessFrame(ref frame);
             if (end is { } reason)
             {
                 End(reason);
@@ -137,13 +140,13 @@ internal sealed class SimulatedSession : ClientSession
 
     private SessionEnd? Establish(ref JuteReader frame)
     {
-        if (Handshake.Judge(Identity, ConnectResponse.ReadFrom(ref frame)) is not { } identity)
+        if (Handshake.Interpret(Identity, ConnectResponse.ReadFrom(ref frame)) is not { } identity)
         {
             return SessionEnd.Expired;
         }
 
         Identity = identity;
-        Life.Answered(_askedAt);
+        Liveness.Answered(_askedAt);
         _writer.Clear();
         SetWatchesFrame.WriteAll(_writer, _reader.LastZxid, Watches.Reconnect());
         if (_writer.Length > 0)
@@ -154,12 +157,12 @@ internal sealed class SimulatedSession : ClientSession
         Watches.ReportGap();
         _connectedSince = Options.Clock.GetTimestamp();
         SetStatus(new SessionStatus(SessionState.Connected, null, null, Options.Clock.GetTimestamp()));
-        Look(_attempts);
+        CheckTimeouts(_attempts);
         return null;
     }
 
-    /// <summary>Pings, and gives up a connection that is silent or leaves a request unanswered.</summary>
-    private void Look(int attempt)
+    /// <summary>Sends a ping when one is due, and drops the connection after an idle timeout or request timeout.</summary>
+    private void CheckTimeouts(int attempt)
     {
         if (attempt != _attempts || _connectedSince is null || IsOver)
         {
@@ -177,14 +180,14 @@ internal sealed class SimulatedSession : ClientSession
         {
             _writer.Clear();
             ConnectionWriter.WritePing(_writer);
-            Life.PingSent();
+            Liveness.PingSent();
             Send();
         }
 
         long ping = _sentAt + (Timeout / 3).Ticks;
         long silence = _heardAt + (Timeout * 2 / 3).Ticks;
         var next = new TimeSpan(Math.Max(Math.Min(ping, silence) - now, TimeSpan.TicksPerMillisecond));
-        _machine.After(next, () => Look(attempt));
+        _machine.After(next, () => CheckTimeouts(attempt));
     }
 
     private void Send()

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using LockService.Node;
-using LockService.Node.Connections;
+using LockService.EmbeddedStore;
+using LockService.EmbeddedStore.Connections;
 using LockService.Testing.Histories;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
@@ -8,34 +8,34 @@ using LockService.ZooKeeper.Protocol;
 namespace LockService.Simulation.Network;
 
 /// <summary>
-/// The second witness beside what clients are told: it watches everything below the service's root, and so hears of every node that a committed
-/// transaction wrote or removed, in the order of the transactions.
+/// Reconstructs the transaction log for the log checkers. It has a recursive watch on the service's root, and reads each znode immediately
+/// after it is written.
 /// </summary>
 internal sealed class Witness
 {
     private const string Root = "/lockservice";
 
-    /// <summary>The xid of all its reads, whose answers come in their order.</summary>
-    private const int Question = 2;
+    /// <summary>The xid of all its reads. One value suffices, because replies arrive in order.</summary>
+    private const int ReadXid = 2;
     private readonly List<(long Zxid, LoggedChange Change)> _changes = [];
 
-    /// <summary>Which of the changes those are whose data was asked for, and is not here yet.</summary>
+    /// <summary>The indexes in <c>_changes</c> of the writes whose data has been requested but not yet received.</summary>
     private readonly Queue<int> _asked = new();
-    private NodeCore? _core;
-    private Ear? _ear;
+    private ServerCore? _core;
+    private WitnessConnection? _connection;
 
     /// <summary>The transactions so far.</summary>
     internal IEnumerable<LoggedTransaction> Transactions =>
         _changes.GroupBy(change => change.Zxid).Select(same => new LoggedTransaction(same.Key, [.. same.Select(change => change.Change)]));
 
-    /// <summary>Opens a session with a server that has just started.</summary>
-    internal void Follow(NodeCore core, Outbox outbox)
+    /// <summary>Opens a session on a server that has just started, and sets the watch.</summary>
+    internal void Follow(ServerCore core, Outbox outbox)
     {
-        var connection = new Ear(outbox, this);
-        (_core, _ear) = (core, connection);
+        var connection = new WitnessConnection(outbox, this);
+        (_core, _connection) = (core, connection);
         _asked.Clear();
-        Say(core, connection, new ConnectRequest(0, (int)TimeSpan.FromHours(1).TotalMilliseconds, 0, new byte[16]).WriteTo);
-        Say(core, connection, writer =>
+        Send(core, connection, new ConnectRequest(0, (int)TimeSpan.FromHours(1).TotalMilliseconds, 0, new byte[16]).WriteTo);
+        Send(core, connection, writer =>
         {
             int frame = writer.BeginFrame();
             writer.WriteInt(1);
@@ -45,15 +45,15 @@ internal sealed class Witness
         });
     }
 
-    /// <summary>Reads what the last request has written, before the next one writes it anew.</summary>
+    /// <summary>Reads the znodes that the last request wrote, before the next request can overwrite them.</summary>
     internal void Look()
     {
-        foreach (string path in _ear!.TakeWritten())
+        foreach (string path in _connection!.TakeWritten())
         {
-            Say(_core!, _ear, writer =>
+            Send(_core!, _connection, writer =>
             {
                 int frame = writer.BeginFrame();
-                writer.WriteInt(Question);
+                writer.WriteInt(ReadXid);
                 writer.WriteInt((int)OpCode.GetData);
                 writer.WriteString(path);
                 writer.WriteBool(false);
@@ -62,14 +62,14 @@ internal sealed class Witness
         }
     }
 
-    private static void Say(NodeCore core, Ear connection, Action<JuteWriter> write)
+    private static void Send(ServerCore core, WitnessConnection connection, Action<JuteWriter> write)
     {
         using var writer = new JuteWriter();
         write(writer);
         core.Handle(connection, writer.Written[sizeof(int)..]);
     }
 
-    private void Hear(ReadOnlySpan<byte> frame)
+    private void OnFrame(ReadOnlySpan<byte> frame)
     {
         if (TryReadEvent(frame, out long zxid, out WatchEventType type, out string path))
         {
@@ -80,9 +80,9 @@ internal sealed class Witness
 
             _changes.Add((zxid, new LoggedChange(path, Data: null)));
         }
-        else if (BinaryPrimitives.ReadInt32BigEndian(frame) == Question)
+        else if (BinaryPrimitives.ReadInt32BigEndian(frame) == ReadXid)
         {
-            // ReplyHeader: int xid, long zxid, int err; then buffer data. What was deleted in the same transaction had no time to say anything.
+            // ReplyHeader: int xid, long zxid, int err; then buffer data. The read fails if the same transaction also deleted the znode.
             var reader = new JuteReader(frame[(sizeof(int) + sizeof(long))..]);
             string data = reader.ReadInt() == 0 ? reader.ReadString() : "";
             int change = _asked.Dequeue();
@@ -107,21 +107,21 @@ internal sealed class Witness
         return type is WatchEventType.NodeCreated or WatchEventType.NodeDataChanged or WatchEventType.NodeDeleted;
     }
 
-    /// <summary>A client in the server's process: its session ends with that.</summary>
-    private sealed class Ear(Outbox outbox, Witness witness) : ClientConnection(outbox, address: null)
+    /// <summary>The witness's in-process connection. Its session ends with the server.</summary>
+    private sealed class WitnessConnection(Outbox outbox, Witness witness) : ClientConnection(outbox, address: null)
     {
         private int _looked;
 
-        /// <summary>The nodes that were written since the last call.</summary>
+        /// <summary>Returns the paths that were created or modified since the last call.</summary>
         internal List<string> TakeWritten()
         {
             var written = new List<string>();
             if (Unsent > _looked)
             {
-                ReadOnlySpan<byte> told = Output.Written[_looked..];
-                foreach (Range frame in Frames(told))
+                ReadOnlySpan<byte> unsent = Output.Written[_looked..];
+                foreach (Range frame in Frames(unsent))
                 {
-                    if (TryReadEvent(told[frame], out _, out WatchEventType type, out string path) && type != WatchEventType.NodeDeleted)
+                    if (TryReadEvent(unsent[frame], out _, out WatchEventType type, out string path) && type != WatchEventType.NodeDeleted)
                     {
                         written.Add(path);
                     }
@@ -140,7 +140,7 @@ internal sealed class Witness
             _looked = 0;
             foreach (Range frame in Frames(bytes))
             {
-                witness.Hear(bytes[frame]);
+                witness.OnFrame(bytes[frame]);
             }
         }
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using LockService.Recipes;
+using LockService.Recipes.Barriers;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,8 +7,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Participants who meet at a few barriers: some have little time, some hang up, some insist under a key and come through several instances at once, and now
-/// and then one wants another number of others.
+/// The barrier workload. Participants time out, disconnect, retry with an idempotency key (sometimes at two instances at once), and
+/// occasionally request the wrong number of parties.
 /// </summary>
 internal sealed class BarrierPlay : IPlay
 {
@@ -43,29 +43,26 @@ internal sealed class BarrierPlay : IPlay
             (string name, int parties) = _barriers[_random.Next(_barriers.Length)];
             if (_random.Next(15) == 0)
             {
-                await LookAsync(name).ConfigureAwait(false);
+                await LookAsync(name);
             }
             else
             {
-                await MeetAsync(name, _random.Next(20) == 0 ? parties + 1 : parties).ConfigureAwait(false);
+                await MeetAsync(name, _random.Next(20) == 0 ? parties + 1 : parties);
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(_random.Next(5) == 0 ? 2_000 : 60)), _cluster.Outside.Clock)
-                .ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(_random.Next(5) == 0 ? 2_000 : 60)), _cluster.Outside.Clock);
         }
     }
 
     private async Task LookAsync(string name)
     {
-        Answer<BarrierState> answer = await _cluster
-            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
-                new Answer<BarrierState>(Answer<BarrierState>.Ok, await service.Barriers.GetAsync(name, aborted).ConfigureAwait(false))
-            )
-            .ConfigureAwait(false);
+        Answer<BarrierState> answer = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+            new Answer<BarrierState>(Answer<BarrierState>.Ok, await service.Barriers.GetAsync(name, aborted))
+        );
         if (answer.Value is { Parties: { } parties } state && state.Participants.Count >= parties)
         {
             _cluster.Caller.Report(
-                $"All are there, and do not go on: {string.Join(',', state.Participants.Select(one => one.Participant))} at {name}."
+                $"All parties have arrived but were not released: {string.Join(',', state.Participants.Select(one => one.Participant))} at {name}."
             );
         }
     }
@@ -88,9 +85,8 @@ internal sealed class BarrierPlay : IPlay
         int instance = _random.Next(_cluster.Instances.Length);
         TimeSpan invoked = _history.Now;
         Answer<ArriveResult>[] answers = await Task.WhenAll(
-                Enumerable.Range(0, insists && _random.Next(4) == 0 ? 2 : 1).Select(copy => SettleAsync(instance + copy, copy))
-            )
-            .ConfigureAwait(false);
+            Enumerable.Range(0, insists && _random.Next(4) == 0 ? 2 : 1).Select(copy => SettleAsync(instance + copy, copy))
+        );
 
         ArriveResult.Through[] through = [.. answers.Select(answer => answer.Value).OfType<ArriveResult.Through>()];
         var arrival = new Arrival
@@ -102,7 +98,7 @@ internal sealed class BarrierPlay : IPlay
             Completed = _history.Now,
             Outcome =
                 through.Length > 0 ? CallOutcome.Done
-                : answers.All(answer => answer.Outcome == CallOutcome.Refused) ? CallOutcome.Refused
+                : answers.All(answer => answer.Outcome == CallOutcome.Rejected) ? CallOutcome.Rejected
                 : CallOutcome.Unknown,
             Passages =
             [
@@ -118,19 +114,19 @@ internal sealed class BarrierPlay : IPlay
 
         async Task<Answer<ArriveResult>> SettleAsync(int place, int copy)
         {
-            Answer<ArriveResult> answer = await AskAsync(place, copy > 0).ConfigureAwait(false);
+            Answer<ArriveResult> answer = await AskAsync(place, copy > 0);
             bool wasOpen = answer.IsOpen;
-            // That there are too many waiters now tells nothing of an earlier attempt.
+            // A 429 for a retry does not settle an earlier attempt with an unknown outcome, so keep retrying.
             while (insists && (answer.NeedsRepetition || (wasOpen && answer.Status == Answer<ArriveResult>.TooMany)))
             {
                 if (_history.Now - invoked > _cluster.Retention / 2)
                 {
-                    // What was never open has not been done, unless a copy of it is still being served.
+                    // Give up. The last rejection is final only if no attempt had an unknown outcome or is still in progress.
                     return wasOpen || answer.Status == Answer<ArriveResult>.InProgress ? default : answer;
                 }
 
-                await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(10, 200)), _cluster.Outside.Clock).ConfigureAwait(false);
-                answer = await AskAsync(++place, repeats: true).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(10, 200)), _cluster.Outside.Clock);
+                answer = await AskAsync(++place, repeats: true);
                 wasOpen |= answer.IsOpen;
             }
 
@@ -149,7 +145,7 @@ internal sealed class BarrierPlay : IPlay
                         Wait = wait,
                         Key = insists ? Caller.Key("arrive", participant) : null,
                     };
-                    ArriveResult result = await service.Barriers.ArriveAsync(name, options, aborted).ConfigureAwait(false);
+                    ArriveResult result = await service.Barriers.ArriveAsync(name, options, aborted);
                     return new Answer<ArriveResult>(
                         result is ArriveResult.Through ? Answer<ArriveResult>.Ok : Answer<ArriveResult>.Held,
                         result

@@ -4,7 +4,10 @@ using LockService.Simulation.Clients;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>Sends commands: without keys once; under keys again, through the other instances, until it is known what became of them.</summary>
+/// <summary>
+/// Sends commands for the workloads. A command with an idempotency key is retried at other instances until its outcome is known; any other
+/// command is sent once.
+/// </summary>
 internal sealed class CommandClient(Cluster cluster, string scope)
 {
     private readonly Random _random = cluster.Random;
@@ -13,11 +16,14 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     internal TimeSpan Now => new(cluster.Agenda.Now);
 
     /// <summary>Sends a command.</summary>
-    /// <param name="isKeyed">Whether it has a key.</param>
-    /// <param name="call">What the API does for it.</param>
-    /// <param name="wait">How long the service is to wait before it answers.</param>
-    /// <param name="hangUp">The client's own cancellation.</param>
-    /// <returns>Nothing is known if it was refused only after an attempt without an answer: a copy may still be on its way.</returns>
+    /// <param name="isKeyed">Whether to use an idempotency key and retry.</param>
+    /// <param name="call">The request handler, which runs on the instance. Its token is cancelled when the client disconnects.</param>
+    /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
+    /// <param name="hangUp">Disconnects the client.</param>
+    /// <returns>
+    /// The last response. A rejection after an attempt with an unknown outcome is returned as unknown, because that attempt may still be
+    /// applied.
+    /// </returns>
     internal async Task<Answer<T>> AskAsync<T>(
         bool isKeyed,
         Func<Coordination, KeyedRequest?, CancellationToken, Task<Answer<T>>> call,
@@ -28,12 +34,12 @@ internal sealed class CommandClient(Cluster cluster, string scope)
         string? key = isKeyed ? string.Create(CultureInfo.InvariantCulture, $"{scope}-{++_keys}") : null;
         int instance = _random.Next(cluster.Instances.Length);
         TimeSpan first = Now;
-        Answer<T> answer = await SendAsync(repeats: false).ConfigureAwait(false);
+        Answer<T> answer = await SendAsync(repeats: false);
         bool wasOpen = answer.IsOpen;
         while (isKeyed && answer.NeedsRepetition && !hangUp.IsCancellationRequested && Now - first < cluster.Retention / 2)
         {
-            await PauseAsync(10, 200).ConfigureAwait(false);
-            answer = await SendAsync(repeats: true).ConfigureAwait(false);
+            await PauseAsync(10, 200);
+            answer = await SendAsync(repeats: true);
             wasOpen |= answer.IsOpen;
         }
 
@@ -49,25 +55,27 @@ internal sealed class CommandClient(Cluster cluster, string scope)
             );
     }
 
-    /// <summary>Asks again and again until there is an answer; only when nothing breaks any more.</summary>
+    /// <summary>Retries a call until it succeeds. Use it only for calls that are safe to repeat, or after the faults have ended.</summary>
     internal async Task<T> KnowAsync<T>(Func<Coordination, CancellationToken, Task<T>> call)
     {
         while (true)
         {
             Answer<T> answer = await AskAsync(isKeyed: false, async (service, _, aborted) =>
-                    new Answer<T>(Answer<T>.Ok, await call(service, aborted).ConfigureAwait(false))
-                )
-                .ConfigureAwait(false);
+                new Answer<T>(Answer<T>.Ok, await call(service, aborted))
+            );
             if (answer.Status == Answer<T>.Ok)
             {
                 return answer.Value!;
             }
 
-            await PauseAsync(50, 200).ConfigureAwait(false);
+            await PauseAsync(50, 200);
         }
     }
 
-    /// <summary>Hangs up some requests after a while.</summary>
+    /// <summary>
+    /// Returns a token source that, with probability 1/<paramref name="hungUpOneIn"/>, disconnects the request within
+    /// <paramref name="mostMs"/>.
+    /// </summary>
     internal CancellationTokenSource Patience(int hungUpOneIn, int mostMs) =>
         _random.Next(hungUpOneIn) == 0
             ? new CancellationTokenSource(Between(0, mostMs), cluster.Outside.Clock)

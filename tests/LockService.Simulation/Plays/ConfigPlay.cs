@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using LockService.Recipes;
+using LockService.Recipes.Configuration.Storage;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -8,8 +9,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Callers who put, replace, roll back and remove a few configuration keys, and read them; and watchers, by long polls and event streams, who come back
-/// through any instance.
+/// The configuration workload. Clients put, replace, roll back, remove and read a few keys, while watchers follow them by long poll or
+/// event stream and reconnect to any instance.
 /// </summary>
 internal sealed class ConfigPlay : IPlay
 {
@@ -39,25 +40,21 @@ internal sealed class ConfigPlay : IPlay
     public async Task RunAsync()
     {
         Task[] watching = [.. _watchers.Select(watcher => watcher.RunAsync(streams: _random.Next(2) == 0, () => _isOver))];
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(1, 8)).Select(_ => WorkAsync(_random.Next(5, 40)))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(1, 8)).Select(_ => WorkAsync(_random.Next(5, 40))));
         _isOver = true;
-        await Task.WhenAll(watching).ConfigureAwait(false);
+        await Task.WhenAll(watching);
     }
 
     public async Task ConcludeAsync()
     {
         foreach (string key in _keys)
         {
-            _last[key] = await _client
-                .KnowAsync(
-                    async (service, aborted) =>
-                        (await service.Configuration.GetAsync(key, null, null, TimeSpan.Zero, aborted).ConfigureAwait(false))?.State.Tag
-                        ?? 0
-                )
-                .ConfigureAwait(false);
+            _last[key] = await _client.KnowAsync(
+                async (service, aborted) => (await service.Configuration.GetAsync(key, null, null, TimeSpan.Zero, aborted))?.State.Tag ?? 0
+            );
         }
 
-        await Task.WhenAll(_watchers.Select(watcher => watcher.CatchUpAsync(_last))).ConfigureAwait(false);
+        await Task.WhenAll(_watchers.Select(watcher => watcher.CatchUpAsync(_last)));
     }
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) => [ConfigChecker.Check(_operations, _sightings, _last)];
@@ -78,36 +75,31 @@ internal sealed class ConfigPlay : IPlay
                 7 when before is { Version: > 1 } => ConfigCall.RollBack,
                 _ => ConfigCall.Read,
             };
-            ConfigOperation? told =
-                call == ConfigCall.Read
-                    ? await ReadAsync(key, before).ConfigureAwait(false)
-                    : await ChangeAsync(key, call, before).ConfigureAwait(false);
+            ConfigOperation? told = call == ConfigCall.Read ? await ReadAsync(key, before) : await ChangeAsync(key, call, before);
             if (told is not null)
             {
                 known[key] = told;
             }
 
-            await _client.PauseAsync(0, 100).ConfigureAwait(false);
+            await _client.PauseAsync(0, 100);
         }
     }
 
-    /// <returns>The key as it was; null if nobody told.</returns>
+    /// <returns>The recorded read, or null if it failed.</returns>
     private async Task<ConfigOperation?> ReadAsync(string key, ConfigOperation? before)
     {
         bool polls = before is { Tag: > 0 } && _random.Next(3) == 0;
         TimeSpan wait = polls ? _client.Between(1, 1_000) : TimeSpan.Zero;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigValue?> answer = await _client
-            .AskAsync(
-                isKeyed: false,
-                async (service, _, aborted) =>
-                    new Answer<ConfigValue?>(
-                        Answer<bool>.Ok,
-                        await service.Configuration.GetAsync(key, null, polls ? [before!.Tag] : null, wait, aborted).ConfigureAwait(false)
-                    ),
-                wait
-            )
-            .ConfigureAwait(false);
+        Answer<ConfigValue?> answer = await _client.AskAsync(
+            isKeyed: false,
+            async (service, _, aborted) =>
+                new Answer<ConfigValue?>(
+                    Answer<bool>.Ok,
+                    await service.Configuration.GetAsync(key, null, polls ? [before!.Tag] : null, wait, aborted)
+                ),
+            wait
+        );
         if (answer.Outcome != CallOutcome.Done)
         {
             return null;
@@ -132,45 +124,40 @@ internal sealed class ConfigPlay : IPlay
         );
     }
 
-    /// <returns>The key as it was left; null if that is not known, or not all of it.</returns>
+    /// <returns>The recorded write if it reveals the key's new version and body, otherwise null.</returns>
     private async Task<ConfigOperation?> ChangeAsync(string key, ConfigCall call, ConfigOperation? before)
     {
         string body = string.Create(CultureInfo.InvariantCulture, $"body {++_bodies}");
         long wanted = call == ConfigCall.RollBack ? _random.NextInt64(1, before!.Version) : before?.Version ?? 0;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigState?> answer = await _client
-            .AskAsync(isKeyed: _random.Next(3) == 0, async (service, request, aborted) =>
+        Answer<ConfigState?> answer = await _client.AskAsync(isKeyed: _random.Next(3) == 0, async (service, request, aborted) =>
+        {
+            if (call == ConfigCall.Remove)
             {
-                if (call == ConfigCall.Remove)
-                {
-                    RemoveResult removed = await service.Configuration.RemoveAsync(key, StateCondition.None, request).ConfigureAwait(false);
-                    return new Answer<ConfigState?>(removed == RemoveResult.Removed ? Answer<bool>.Ok : Answer<bool>.Held);
-                }
+                RemoveResult removed = await service.Configuration.RemoveAsync(key, StateCondition.None, request);
+                return new Answer<ConfigState?>(removed == RemoveResult.Removed ? Answer<bool>.Ok : Answer<bool>.Held);
+            }
 
-                StateCondition condition = call switch
-                {
-                    ConfigCall.Create => new StateCondition(Exists: false),
-                    ConfigCall.Replace => new StateCondition(Versions: [before!.Tag]),
-                    _ => StateCondition.None,
-                };
-                ConfigState? after =
-                    call == ConfigCall.RollBack
-                        ? (
-                            await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request).ConfigureAwait(false)
-                            as RollBackResult.Done
-                        )?.State
-                        : await service
-                            .Configuration.PutAsync(
-                                key,
-                                new NewConfig(Encoding.ASCII.GetBytes(body), "text/plain", "", null),
-                                condition,
-                                request
-                            )
-                            .ConfigureAwait(false);
-                return new Answer<ConfigState?>(after is null ? Answer<bool>.Held : Answer<bool>.Ok, after);
-            })
-            .ConfigureAwait(false);
-        if (answer.Outcome == CallOutcome.Refused && answer.Status != Answer<bool>.Held)
+            StateCondition condition = call switch
+            {
+                ConfigCall.Create => new StateCondition(Exists: false),
+                ConfigCall.Replace => new StateCondition(Versions: [before!.Tag]),
+                _ => StateCondition.None,
+            };
+            ConfigState? after =
+                call == ConfigCall.RollBack
+                    ? (
+                        await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request) as RollBackResult.Done
+                    )?.State
+                    : await service.Configuration.PutAsync(
+                        key,
+                        new NewConfig(Encoding.ASCII.GetBytes(body), "text/plain", "", null),
+                        condition,
+                        request
+                    );
+            return new Answer<ConfigState?>(after is null ? Answer<bool>.Held : Answer<bool>.Ok, after);
+        });
+        if (answer.Outcome == CallOutcome.Rejected && answer.Status != Answer<bool>.Held)
         {
             return null;
         }

@@ -1,20 +1,21 @@
 using LockService.Recipes;
+using LockService.Recipes.Configuration.Storage;
 using LockService.Simulation.Clients;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>Follows configuration keys, and records what it is told.</summary>
-/// <param name="client">Asks the service.</param>
-/// <param name="keys">The keys.</param>
-/// <param name="name">Its name.</param>
-/// <param name="sightings">Where to record.</param>
+/// <summary>Watches configuration keys and records every state that it receives.</summary>
+/// <param name="client">Sends the requests.</param>
+/// <param name="keys">The keys to watch.</param>
+/// <param name="name">The watcher's name in the sightings.</param>
+/// <param name="sightings">Receives the states.</param>
 internal sealed class ConfigWatcher(CommandClient client, string[] keys, string name, List<ConfigSighting> sightings)
 {
-    /// <summary>How long one stream lasts before its connection breaks.</summary>
+    /// <summary>The maximum time before the watcher closes a stream and reconnects.</summary>
     private const int LongestStreamMs = 3_000;
 
-    /// <summary>Waits count in whole milliseconds.</summary>
+    /// <summary>The resolution of waits.</summary>
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(1);
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
@@ -23,24 +24,24 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     private string? _lastEventId;
     private bool _streams;
 
-    /// <summary>Watches until the play is over.</summary>
+    /// <summary>Watches until the workload ends.</summary>
     internal async Task RunAsync(bool streams, Func<bool> isOver)
     {
         _streams = streams;
         while (!isOver())
         {
-            await WatchAsync().ConfigureAwait(false);
-            await client.PauseAsync(0, 200).ConfigureAwait(false);
+            await WatchAsync();
+            await client.PauseAsync(0, 200);
         }
     }
 
-    /// <summary>Watches until it has seen the last state of each key, or has waited long enough for it.</summary>
+    /// <summary>Watches until it has seen the final state of every key, or until a timeout.</summary>
     internal async Task CatchUpAsync(IReadOnlyDictionary<string, long> last)
     {
         TimeSpan limit = client.Now + s_patience;
         while (client.Now < limit && last.Any(key => _present.GetValueOrDefault(key.Key, -1) != key.Value))
         {
-            await WatchAsync().ConfigureAwait(false);
+            await WatchAsync();
         }
     }
 
@@ -50,20 +51,15 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     {
         long known = _present.GetValueOrDefault(key);
         TimeSpan wait = client.Between(1, 3_000);
-        Answer<long> answer = await client
-            .AskAsync(
-                isKeyed: false,
-                async (service, _, aborted) =>
-                    new Answer<long>(
-                        Answer<bool>.Ok,
-                        (await service.Configuration.GetAsync(key, null, known == 0 ? null : [known], wait, aborted).ConfigureAwait(false))
-                            ?.State
-                            .Tag
-                            ?? 0
-                    ),
-                wait
-            )
-            .ConfigureAwait(false);
+        Answer<long> answer = await client.AskAsync(
+            isKeyed: false,
+            async (service, _, aborted) =>
+                new Answer<long>(
+                    Answer<bool>.Ok,
+                    (await service.Configuration.GetAsync(key, null, known == 0 ? null : [known], wait, aborted))?.State.Tag ?? 0
+                ),
+            wait
+        );
         if (answer.Outcome == CallOutcome.Done)
         {
             See(key, answer.Value);
@@ -73,14 +69,11 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     private async Task FollowAsync()
     {
         TimeSpan time = client.Between(1, LongestStreamMs);
-        Answer<IReadOnlyList<ConfigEvent>> answer = await client
-            .AskAsync(
-                isKeyed: false,
-                async (service, _, aborted) =>
-                    new Answer<IReadOnlyList<ConfigEvent>>(Answer<bool>.Ok, await ReadAsync(service, time, aborted).ConfigureAwait(false)),
-                time
-            )
-            .ConfigureAwait(false);
+        Answer<IReadOnlyList<ConfigEvent>> answer = await client.AskAsync(
+            isKeyed: false,
+            async (service, _, aborted) => new Answer<IReadOnlyList<ConfigEvent>>(Answer<bool>.Ok, await ReadAsync(service, time, aborted)),
+            time
+        );
         foreach (ConfigEvent one in answer.Value ?? [])
         {
             _lastEventId = one.Id;
@@ -101,12 +94,10 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     {
         var events = new List<ConfigEvent>();
         TimeSpan end = client.Now + time;
-        using Subscription<ConfigEvent> stream = await service
-            .Configuration.ListenAsync("key-", _ => true, _lastEventId, aborted)
-            .ConfigureAwait(false);
+        using Subscription<ConfigEvent> stream = await service.Configuration.ListenAsync("key-", _ => true, _lastEventId, aborted);
         while (end - client.Now >= s_shortest)
         {
-            events.AddRange(await stream.ReadAsync(end - client.Now, aborted).ConfigureAwait(false));
+            events.AddRange(await stream.ReadAsync(end - client.Now, aborted));
         }
 
         return events;

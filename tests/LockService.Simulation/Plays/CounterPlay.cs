@@ -1,5 +1,6 @@
 using System.Globalization;
 using LockService.Recipes;
+using LockService.Recipes.Counters;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,8 +8,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Callers who add one to a few counters: some under keys, again and again until they know that it is done, through several instances at once now and
-/// then; others once and without a key. All of them read, too.
+/// The counter workload. Clients read, compare-and-set, and increment a few counters. Some increments have an idempotency key and are
+/// retried, occasionally at two instances at once; others are sent once without a key.
 /// </summary>
 internal sealed class CounterPlay : IPlay
 {
@@ -35,7 +36,7 @@ internal sealed class CounterPlay : IPlay
     {
         foreach (string name in _names)
         {
-            _last[name] = await ReadAsync(name).ConfigureAwait(false) ?? -1;
+            _last[name] = await ReadAsync(name) ?? -1;
         }
     }
 
@@ -49,62 +50,46 @@ internal sealed class CounterPlay : IPlay
             switch (_random.Next(10))
             {
                 case 0 or 1:
-                    await ReadAsync(name).ConfigureAwait(false);
+                    await ReadAsync(name);
                     break;
                 case 2:
-                    await CompareAndSetAsync(name).ConfigureAwait(false);
+                    await CompareAndSetAsync(name);
                     break;
                 case < 7:
-                    await IncrementUnderKeyAsync(name, copies: _random.Next(10) == 0 ? 2 : 1).ConfigureAwait(false);
+                    await IncrementUnderKeyAsync(name, copies: _random.Next(10) == 0 ? 2 : 1);
                     break;
                 default:
                     TimeSpan invoked = _history.Now;
-                    Record(
-                        name,
-                        invoked,
-                        [await AskAsync(_random.Next(_cluster.Instances.Length), name, null, repeats: false).ConfigureAwait(false)]
-                    );
+                    Record(name, invoked, [await AskAsync(_random.Next(_cluster.Instances.Length), name, null, repeats: false)]);
                     break;
             }
 
-            await PauseAsync(0, 80).ConfigureAwait(false);
+            await PauseAsync(0, 80);
         }
     }
 
-    /// <summary>Adds one to what it has read, if that has not changed since.</summary>
+    /// <summary>Increments the counter with a read followed by a conditional set.</summary>
     private async Task CompareAndSetAsync(string name)
     {
-        Answer<CounterState?> read = await _cluster
-            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
-                new Answer<CounterState?>(Answer<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))
-            )
-            .ConfigureAwait(false);
+        Answer<CounterState?> read = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+            new Answer<CounterState?>(Answer<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted))
+        );
         if (read.Value is not { } before)
         {
             return;
         }
 
         TimeSpan invoked = _history.Now;
-        Record(
-            name,
-            invoked,
-            [
-                await _cluster
-                    .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
-                    {
-                        var unchanged = new StateCondition(Versions: [before.Version]);
-                        return
-                            await service.Counters.SetAsync(name, before.Value + 1, unchanged, key: null, aborted).ConfigureAwait(false)
-                                is { } after
-                            ? new Answer<IncrementResult>(
-                                Answer<IncrementResult>.Ok,
-                                new IncrementResult(after.Value, before.Value, InRange: true)
-                            )
-                            : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
-                    })
-                    .ConfigureAwait(false),
-            ]
-        );
+        Record(name, invoked, [await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+                {
+                    var unchanged = new StateCondition(Versions: [before.Version]);
+                    return await service.Counters.SetAsync(name, before.Value + 1, unchanged, key: null, aborted) is { } after
+                        ? new Answer<IncrementResult>(
+                            Answer<IncrementResult>.Ok,
+                            new IncrementResult(after.Value, before.Value, InRange: true)
+                        )
+                        : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
+                })]);
     }
 
     private async Task IncrementUnderKeyAsync(string name, int copies)
@@ -112,26 +97,22 @@ internal sealed class CounterPlay : IPlay
         string key = string.Create(CultureInfo.InvariantCulture, $"increment-{++_keys}");
         int instance = _random.Next(_cluster.Instances.Length);
         TimeSpan invoked = _history.Now;
-        Record(
-            name,
-            invoked,
-            await Task.WhenAll(Enumerable.Range(0, copies).Select(copy => SettleAsync(instance + copy, copy))).ConfigureAwait(false)
-        );
+        Record(name, invoked, await Task.WhenAll(Enumerable.Range(0, copies).Select(copy => SettleAsync(instance + copy, copy))));
 
         async Task<Answer<IncrementResult>> SettleAsync(int place, int copy)
         {
-            Answer<IncrementResult> answer = await AskAsync(place, name, key, repeats: copy > 0).ConfigureAwait(false);
+            Answer<IncrementResult> answer = await AskAsync(place, name, key, repeats: copy > 0);
             bool wasOpen = answer.IsOpen;
             while (answer.NeedsRepetition)
             {
                 if (_history.Now - invoked > _cluster.Retention / 2)
                 {
-                    // What was never open has not been done.
+                    // Give up. The last rejection is final only if no attempt had an unknown outcome.
                     return wasOpen ? default : answer;
                 }
 
-                await PauseAsync(10, 200).ConfigureAwait(false);
-                answer = await AskAsync(++place, name, key, repeats: true).ConfigureAwait(false);
+                await PauseAsync(10, 200);
+                answer = await AskAsync(++place, name, key, repeats: true);
                 wasOpen |= answer.IsOpen;
             }
 
@@ -147,23 +128,23 @@ internal sealed class CounterPlay : IPlay
                 var options = new IncrementOptions { Key = key is null ? null : Caller.Key("increment", key) };
                 return new Answer<IncrementResult>(
                     Answer<IncrementResult>.Ok,
-                    await service.Counters.IncrementAsync(name, options, aborted).ConfigureAwait(false)
+                    await service.Counters.IncrementAsync(name, options, aborted)
                 );
             },
             repeats: repeats
         );
 
-    /// <returns>Null if nobody could tell.</returns>
+    /// <returns>The value, or null if the read failed.</returns>
     private async Task<long?> ReadAsync(string name)
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _cluster
-            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) => new Answer<long>(
-                    // One that does not exist yet has 0.
-                    Answer<long>.Ok,
-                    (await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))?.Value ?? 0
-                ))
-            .ConfigureAwait(false);
+        Answer<long> answer = await _cluster.Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+            new Answer<long>(
+                // A missing counter counts as 0.
+                Answer<long>.Ok,
+                (await service.Counters.GetAsync(name, aborted))?.Value ?? 0
+            )
+        );
         if (answer.Outcome != CallOutcome.Done)
         {
             return null;
@@ -194,7 +175,7 @@ internal sealed class CounterPlay : IPlay
                 Completed = _history.Now,
                 Outcome =
                     values.Length > 0 ? CallOutcome.Done
-                    : answers.All(answer => answer.Outcome == CallOutcome.Refused) ? CallOutcome.Refused
+                    : answers.All(answer => answer.Outcome == CallOutcome.Rejected) ? CallOutcome.Rejected
                     : CallOutcome.Unknown,
                 Values = values,
             }

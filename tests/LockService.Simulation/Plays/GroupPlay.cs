@@ -1,5 +1,5 @@
 using System.Globalization;
-using LockService.Recipes;
+using LockService.Recipes.Groups;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,17 +7,17 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Processes that share the work of a group: they join, ask for work and give it up as they are told, leave, restart under the same name, or vanish. Others
-/// look who is there.
+/// The group workload. Members join, take and return partitions, and then leave, crash, or restart under the same name. An observer polls
+/// the membership.
 /// </summary>
 internal sealed class GroupPlay : IPlay
 {
     private const string Group = "group";
 
-    /// <summary>Within this time after the last change everything has to be assigned.</summary>
+    /// <summary>The time after a membership change within which all partitions must be assigned.</summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>The leases of the members that are there at last.</summary>
+    /// <summary>The TTL of the members that join after the faults have ended.</summary>
     private static readonly TimeSpan s_lastLease = TimeSpan.FromSeconds(4);
 
     private readonly Cluster _cluster;
@@ -38,38 +38,37 @@ internal sealed class GroupPlay : IPlay
     public async Task RunAsync()
     {
         Task looking = LookAsync();
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(place => LiveAndDieAsync(place, _random.Next(1, 6))))
-            .ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(place => LiveAndDieAsync(place, _random.Next(1, 6))));
         _isOver = true;
-        await looking.ConfigureAwait(false);
+        await looking;
     }
 
-    /// <summary>Some members join, one of them leaves, and one vanishes. Each time all partitions must have a member soon.</summary>
+    /// <summary>
+    /// Checks liveness. Some members join, one leaves and one crashes; after each change all partitions must be reassigned in proportion to
+    /// the weights.
+    /// </summary>
     public async Task ConcludeAsync()
     {
         GroupProcess[] all = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(place => NewProcess($"last-{place}", s_lastLease))];
-        if (
-            !await IsEmptyAsync().ConfigureAwait(false)
-            || !(await Task.WhenAll(all.Select(one => one.JoinAsync())).ConfigureAwait(false)).All(joined => joined)
-        )
+        if (!await IsEmptyAsync() || !(await Task.WhenAll(all.Select(one => one.JoinAsync()))).All(joined => joined))
         {
             _late.Add("The group did not become usable after all faults.");
             return;
         }
 
         Task[] working = [.. all.Select(one => one.WorkAsync(int.MaxValue))];
-        await CheckAllAssignedAsync(all).ConfigureAwait(false);
-        await all[0].LeaveAsync().ConfigureAwait(false);
-        await CheckAllAssignedAsync(all[1..]).ConfigureAwait(false);
+        await CheckAllAssignedAsync(all);
+        await all[0].LeaveAsync();
+        await CheckAllAssignedAsync(all[1..]);
         if (all.Length > 2)
         {
             all[1].Die();
-            await Task.Delay(s_lastLease, _cluster.Outside.Clock).ConfigureAwait(false);
-            await CheckAllAssignedAsync(all[2..]).ConfigureAwait(false);
+            await Task.Delay(s_lastLease, _cluster.Outside.Clock);
+            await CheckAllAssignedAsync(all[2..]);
         }
 
-        await Task.WhenAll(all[1..].Select(one => one.LeaveAsync())).ConfigureAwait(false);
-        await Task.WhenAll(working).ConfigureAwait(false);
+        await Task.WhenAll(all[1..].Select(one => one.LeaveAsync()));
+        await Task.WhenAll(working);
     }
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) =>
@@ -81,27 +80,27 @@ internal sealed class GroupPlay : IPlay
         for (int i = 0; i < lives; i++)
         {
             GroupProcess process = NewProcess(name, Between(500, 4_000));
-            if (await process.JoinAsync().ConfigureAwait(false))
+            if (await process.JoinAsync())
             {
-                await process.WorkAsync(_random.Next(1, 15)).ConfigureAwait(false);
+                await process.WorkAsync(_random.Next(1, 15));
             }
 
             switch (_random.Next(3))
             {
                 case 0:
-                    await process.LeaveAsync().ConfigureAwait(false);
+                    await process.LeaveAsync();
                     break;
                 case 1:
                     process.Die();
-                    await PauseAsync(0, 3_000).ConfigureAwait(false);
+                    await PauseAsync(0, 3_000);
                     break;
                 default:
-                    // It restarts at once.
+                    // Crash and restart immediately.
                     process.Die();
                     break;
             }
 
-            await PauseAsync(0, 100).ConfigureAwait(false);
+            await PauseAsync(0, 100);
         }
     }
 
@@ -112,7 +111,7 @@ internal sealed class GroupPlay : IPlay
             new GroupProcess.Role(Group, member, _random.Next(1, 4), ttl, _partitions)
         );
 
-    /// <summary>Looks who is there: what changes has a higher number.</summary>
+    /// <summary>Polls the group, and checks that its generation never decreases and its member names are unique.</summary>
     private async Task LookAsync()
     {
         long generation = 0;
@@ -122,7 +121,7 @@ internal sealed class GroupPlay : IPlay
                 After: generation,
                 Wait: _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500)
             );
-            if (await GetAsync(condition).ConfigureAwait(false) is { } group)
+            if (await GetAsync(condition) is { } group)
             {
                 if (group.Generation < generation)
                 {
@@ -137,37 +136,32 @@ internal sealed class GroupPlay : IPlay
                 generation = group.Generation;
             }
 
-            await PauseAsync(10, 300).ConfigureAwait(false);
+            await PauseAsync(10, 300);
         }
     }
 
     private async Task<GroupState?> GetAsync(GroupCondition condition) =>
         (
-            await _cluster
-                .Caller.AskAsync(
-                    _random.Next(_cluster.Instances.Length),
-                    async (service, aborted) =>
-                        new Answer<GroupState>(
-                            Answer<GroupState>.Ok,
-                            await service.Groups.GetAsync(Group, condition, aborted).ConfigureAwait(false)
-                        ),
-                    condition.Wait
-                )
-                .ConfigureAwait(false)
+            await _cluster.Caller.AskAsync(
+                _random.Next(_cluster.Instances.Length),
+                async (service, aborted) =>
+                    new Answer<GroupState>(Answer<GroupState>.Ok, await service.Groups.GetAsync(Group, condition, aborted)),
+                condition.Wait
+            )
         ).Value;
 
-    /// <summary>Waits until the leases of all who vanished have ended, of which some may have to be found by a sweep first.</summary>
+    /// <summary>Waits until the leases of all crashed members have expired. A sweep may have to find them first.</summary>
     private async Task<bool> IsEmptyAsync()
     {
         TimeSpan limit = _history.Now + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + TimeSpan.FromSeconds(20);
         while (_history.Now < limit)
         {
-            if (await GetAsync(new GroupCondition()).ConfigureAwait(false) is { Members.Count: 0 })
+            if (await GetAsync(new GroupCondition()) is { Members.Count: 0 })
             {
                 return true;
             }
 
-            await PauseAsync(100, 500).ConfigureAwait(false);
+            await PauseAsync(100, 500);
         }
 
         return false;
@@ -175,7 +169,7 @@ internal sealed class GroupPlay : IPlay
 
     private async Task CheckAllAssignedAsync(GroupProcess[] members)
     {
-        await Task.Delay(s_settling, _cluster.Outside.Clock).ConfigureAwait(false);
+        await Task.Delay(s_settling, _cluster.Outside.Clock);
         int weights = members.Sum(one => one.Weight);
         int[] counts = [.. members.Select(one => one.Partitions.Count)];
         if (members.Length > 0 && members.SelectMany(one => one.Partitions).Distinct().Count() < _partitions)

@@ -1,10 +1,13 @@
 using LockService.Recipes;
+using LockService.Recipes.Groups;
 using LockService.Simulation.Clients;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>A process that is a member of a group: it renews its lease, and asks for work as it is told to.</summary>
+/// <summary>
+/// One lifetime of a group member's process. It renews its lease, polls for its assignment, and returns revoked partitions.
+/// </summary>
 internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupProcess.Role role)
 {
     private readonly Random _random = cluster.Random;
@@ -14,7 +17,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
 
     internal int Weight => role.Weight;
 
-    /// <summary>The partitions that it works on.</summary>
+    /// <summary>The partitions that it currently owns.</summary>
     internal IReadOnlyCollection<int> Partitions => [.. member.Work.Keys];
 
     internal async Task<bool> JoinAsync()
@@ -26,8 +29,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             Weight = role.Weight,
             Ttl = role.Ttl,
         };
-        Answer<MemberLease> answer = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted))
-            .ConfigureAwait(false);
+        Answer<MemberLease> answer = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted));
         if (answer.Value is not { } lease)
         {
             return false;
@@ -38,7 +40,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
         return true;
     }
 
-    /// <summary>Works, and asks so many times what on, or until its lease is lost.</summary>
+    /// <summary>Polls for the assignment up to <paramref name="times"/> times, or until the lease is lost.</summary>
     internal async Task WorkAsync(int times)
     {
         Task renewing = RenewAsync();
@@ -56,11 +58,9 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
                 Key = _random.Next(5) == 0 ? Caller.Key("assignment", $"{_leaseId}/{++_keys}") : null,
             };
             Answer<AssignmentResult> answer = await AskAsync<AssignmentResult>(
-                    async (service, aborted) =>
-                        await service.Groups.AssignAsync(role.Group, _leaseId, options, aborted).ConfigureAwait(false),
-                    options.Wait
-                )
-                .ConfigureAwait(false);
+                async (service, aborted) => await service.Groups.AssignAsync(role.Group, _leaseId, options, aborted),
+                options.Wait
+            );
             TimeSpan pause = TimeSpan.FromMilliseconds(200);
             switch (answer.Value)
             {
@@ -77,24 +77,20 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
                     break;
             }
 
-            await Task.Delay(pause, cluster.Outside.Clock).ConfigureAwait(false);
+            await Task.Delay(pause, cluster.Outside.Clock);
         }
 
         _isOver = true;
-        await renewing.ConfigureAwait(false);
+        await renewing;
     }
 
     internal async Task LeaveAsync()
     {
         Die();
-        await AskAsync<object>(
-                async (service, _) =>
-                    await service.Groups.LeaveAsync(role.Group, _leaseId, null).ConfigureAwait(false) ? new object() : null
-            )
-            .ConfigureAwait(false);
+        await AskAsync<object>(async (service, _) => await service.Groups.LeaveAsync(role.Group, _leaseId, null) ? new object() : null);
     }
 
-    /// <summary>It works no more, and tells nobody.</summary>
+    /// <summary>Crashes the process: it stops working without leaving the group.</summary>
     internal void Die()
     {
         _isOver = true;
@@ -105,7 +101,7 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     {
         while (!_isOver)
         {
-            await Task.Delay(role.Ttl / 4, cluster.Outside.Clock).ConfigureAwait(false);
+            await Task.Delay(role.Ttl / 4, cluster.Outside.Clock);
             if (_isOver)
             {
                 return;
@@ -114,9 +110,8 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             TimeSpan sent = member.Now;
             ReadOnlyMemory<byte>? data = _random.Next(10) == 0 ? "1"u8.ToArray() : default(ReadOnlyMemory<byte>?);
             Answer<MemberLease> answer = await AskAsync(
-                    (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)
-                )
-                .ConfigureAwait(false);
+                (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)
+            );
             if (answer.Value is { } lease && !_isOver)
             {
                 member.Granted(sent, lease.Ttl * (1 - cluster.Drift));
@@ -131,12 +126,10 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
         cluster.Caller.AskAsync(
             _random.Next(cluster.Instances.Length),
             async (service, aborted) =>
-                await call(service, aborted).ConfigureAwait(false) is { } done
-                    ? new Answer<T>(Answer<T>.Ok, done)
-                    : new Answer<T>(Answer<T>.Ended),
+                await call(service, aborted) is { } done ? new Answer<T>(Answer<T>.Ok, done) : new Answer<T>(Answer<T>.Ended),
             wait
         );
 
-    /// <summary>What a process is in its group.</summary>
+    /// <summary>The member's group, name and settings.</summary>
     internal sealed record Role(string Group, string Member, int Weight, TimeSpan Ttl, int Partitions);
 }

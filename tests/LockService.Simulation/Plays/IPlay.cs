@@ -3,13 +3,13 @@ using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>Clients of one kind, and what must be true of all that they were told.</summary>
+/// <summary>A workload (a "play"): the clients of one primitive, and the checks on their history.</summary>
 internal interface IPlay
 {
-    /// <summary>From the first request of all clients to the last answer.</summary>
+    /// <summary>Runs the clients until all have finished.</summary>
     Task RunAsync();
 
-    /// <summary>Called when nothing is broken any more: reads what must be known for the checks.</summary>
+    /// <summary>Called after all faults have ended, to read the final state that the checks need.</summary>
     Task ConcludeAsync();
 
     IEnumerable<CheckReport> Check(FaultTimes faults);

@@ -1,28 +1,32 @@
 using LockService.Recipes;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Semaphores;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>A lease on a lock, on several, on the lead, or on permits.</summary>
+/// <summary>A lease on a lock, a multi-lock, a leadership or semaphore permits.</summary>
 internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited)
 {
-    /// <summary>Of a pool, which members it is for.</summary>
+    /// <summary>The pool members that the lease covers.</summary>
     internal IReadOnlyList<string> Members { get; init; } = [];
 }
 
-/// <summary>What callers contend for, each kind through its own part of the API.</summary>
-/// <param name="Locks">The names that the histories know, and whether each is shared.</param>
+/// <summary>The resource that a client requests. Subclasses adapt locks, multi-locks, elections and semaphores to one interface.</summary>
+/// <param name="Locks">The resource names to record in the history, and whether each is shared.</param>
 internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
 {
-    /// <summary>How long it stays closed after a lease that its holder did not end.</summary>
+    /// <summary>How long the resource stays unavailable after the lease expires.</summary>
     internal TimeSpan LockDelay { get; init; }
 
-    /// <summary>How long after its grant nobody else gets it, although it was released.</summary>
+    /// <summary>How long the resource stays unavailable after the grant, even if it is released.</summary>
     internal TimeSpan MinHold { get; init; }
 
-    /// <summary>How many permits it is; 0 if it is none.</summary>
+    /// <summary>The number of semaphore permits, or 0 for other resources.</summary>
     internal int Permits { get; init; }
 
-    /// <returns>Null if it was held; a lease without an id if an earlier one has ended.</returns>
+    /// <returns>
+    /// The lease, null if the resource was unavailable, or <see cref="Ended"/> if the lease from an earlier attempt has already ended.
+    /// </returns>
     internal abstract Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted);
 
     /// <returns>Null if the lease has ended.</returns>
@@ -34,7 +38,7 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
         CancellationToken aborted
     );
 
-    /// <returns>False if the lease had ended.</returns>
+    /// <returns>False if the lease had already ended.</returns>
     internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key);
 
     private protected static Lease Ended { get; } = new("", 0, default, default);
@@ -45,16 +49,14 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
 internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shared)])
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted) =>
-        await service
-            .Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted)
-            .ConfigureAwait(false) switch
+        await service.Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted) switch
         {
             AcquireResult.Granted(var grant) => Of(grant),
             AcquireResult.Held => null,
             _ => Ended,
         };
 
-    /// <summary>Whether its holder acquires it again instead of renewing its lease.</summary>
+    /// <summary>Whether the holder renews by sending an acquire with its lease id.</summary>
     internal bool IsReacquired { get; init; }
 
     internal override async Task<Lease?> RenewAsync(
@@ -67,7 +69,7 @@ internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shar
     {
         if (!IsReacquired || ttl is null)
         {
-            return await service.Locks.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
+            return await service.Locks.RenewAsync(Name, leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
         }
 
         var again = new AcquireOptions
@@ -78,9 +80,7 @@ internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shar
             Owner = "",
             Mode = Shared ? LockMode.Shared : LockMode.Exclusive,
         };
-        return await service.Locks.AcquireAsync(Name, again, aborted).ConfigureAwait(false) is AcquireResult.Granted(var back)
-            ? Of(back)
-            : null;
+        return await service.Locks.AcquireAsync(Name, again, aborted) is AcquireResult.Granted(var back) ? Of(back) : null;
     }
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
@@ -92,7 +92,7 @@ internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Lo
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {
         LockMember[] members = [.. Locks.Select(one => new LockMember(one.Name, one.Shared ? LockMode.Shared : LockMode.Exclusive))];
-        return await service.MultiLocks.AcquireAsync(members, options, aborted).ConfigureAwait(false) switch
+        return await service.MultiLocks.AcquireAsync(members, options, aborted) switch
         {
             AcquireResult.Granted(var grant) => Of(grant),
             AcquireResult.Held => null,
@@ -106,14 +106,14 @@ internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Lo
         TimeSpan? ttl,
         KeyedRequest? key,
         CancellationToken aborted
-    ) => await service.MultiLocks.RenewAsync(leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
+    ) => await service.MultiLocks.RenewAsync(leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
         service.MultiLocks.ReleaseAsync(leaseId, key);
 }
 
-/// <param name="Name">The election.</param>
-/// <param name="Successor">Names the candidate in whose favour a leader resigns; null for nobody.</param>
+/// <param name="Name">The election's name.</param>
+/// <param name="Successor">Returns the successor to name when resigning, or null for none.</param>
 internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name, false)])
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
@@ -126,7 +126,7 @@ internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name
             Priority = options.Priority,
             Key = options.Key,
         };
-        return await service.Elections.CampaignAsync(Name, asked, aborted).ConfigureAwait(false) switch
+        return await service.Elections.CampaignAsync(Name, asked, aborted) switch
         {
             CampaignResult.Elected(var lead) => Of(lead),
             CampaignResult.NotElected => null,
@@ -140,7 +140,7 @@ internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name
         TimeSpan? ttl,
         KeyedRequest? key,
         CancellationToken aborted
-    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } lead ? Of(lead) : null;
+    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted) is { } lead ? Of(lead) : null;
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
         service.Elections.ResignAsync(Name, leaseId, Successor(), key);
@@ -161,13 +161,13 @@ internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)
             Priority = options.Priority,
             Key = options.Key,
         };
-        return await service.Semaphores.AcquireAsync(Name, asked, aborted).ConfigureAwait(false) switch
+        return await service.Semaphores.AcquireAsync(Name, asked, aborted) switch
         {
             PermitResult.Granted(var grant) => Of(grant),
-            // There may be fewer now than it wants.
-            PermitResult.NoPermits or PermitResult.Misfit => null,
+            // LimitConflict: the limit may have been lowered below the requested number of permits.
+            PermitResult.NoPermits or PermitResult.LimitConflict => null,
             PermitResult.Ended => Ended,
-            var other => throw new InvalidOperationException($"A semaphore that was set is told as {other}."),
+            var other => throw new InvalidOperationException($"Unexpected result for a configured semaphore: {other}."),
         };
     }
 
@@ -177,7 +177,7 @@ internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)
         TimeSpan? ttl,
         KeyedRequest? key,
         CancellationToken aborted
-    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
+    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
         service.Semaphores.ReleaseAsync(Name, leaseId, key);

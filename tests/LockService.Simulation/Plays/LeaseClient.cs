@@ -1,26 +1,29 @@
 using System.Globalization;
 using LockService.Recipes;
+using LockService.Recipes.Elections;
 using LockService.Simulation.Clients;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>Asks for leases, and records what it asked and was told: of several locks as if it had done so with each alone.</summary>
+/// <summary>
+/// Acquires, renews and releases leases, and records the operations. A multi-lock operation is recorded once for each of its locks.
+/// </summary>
 internal sealed class LeaseClient(Cluster cluster, LockHistory history, string name)
 {
     private readonly Random _random = cluster.Random;
     private int _owners;
     private int _renewals;
 
-    /// <summary>Who asked last.</summary>
+    /// <summary>The owner name of the most recent acquire.</summary>
     internal string? LastOwner { get; private set; }
 
-    /// <summary>Asks for something.</summary>
-    /// <param name="prize">What.</param>
-    /// <param name="ttl">The lease.</param>
-    /// <param name="wait">How long the service is to wait.</param>
-    /// <param name="patience">When to hang up; null to wait for the answer.</param>
-    /// <param name="insists">Whether to ask under a key, and again through the other instances until it is settled.</param>
+    /// <summary>Acquires a resource and records the result.</summary>
+    /// <param name="prize">The resource.</param>
+    /// <param name="ttl">The TTL to request.</param>
+    /// <param name="wait">The maximum time to wait for the resource.</param>
+    /// <param name="patience">How long to wait before disconnecting, or null to wait for the response.</param>
+    /// <param name="insists">Whether to use an idempotency key and retry at other instances until the outcome is known.</param>
     internal async Task<Held> AcquireAsync(Prize prize, TimeSpan ttl, TimeSpan wait, TimeSpan? patience, bool insists)
     {
         var wanted = new LockOperation
@@ -36,7 +39,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
             Wait = wait,
             Permits = prize.Permits,
             MinHold = prize.MinHold,
-            // Who wants several locks at once has none.
+            // Multi-lock requests do not support priorities.
             Priority = prize is SeveralLocks || _owners % 4 > 0 ? 0 : _owners / 4 % 10,
         };
         LastOwner = wanted.Owner;
@@ -45,12 +48,12 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         using ITimer? timer = patience is { } limit
             ? cluster.Outside.Clock.CreateTimer(_ => HangUp(), null, limit, Timeout.InfiniteTimeSpan)
             : null;
-        Answer<Lease> answer = await AskAsync(prize, wanted, insists, repeats: false, hangUp.Token).ConfigureAwait(false);
+        Answer<Lease> answer = await AskAsync(prize, wanted, insists, repeats: false, hangUp.Token);
         while (insists && answer.NeedsRepetition && MayRepeat(wanted))
         {
-            await PauseAsync(5, 100).ConfigureAwait(false);
+            await PauseAsync(5, 100);
             wanted = wanted with { Instance = wanted.Instance + 1, Repeated = history.Now };
-            answer = await AskAsync(prize, wanted, insists, repeats: true, CancellationToken.None).ConfigureAwait(false);
+            answer = await AskAsync(prize, wanted, insists, repeats: true, CancellationToken.None);
         }
 
         return new Held(prize, Record(prize, wanted with { HungUp = insists ? null : hungUp }, answer));
@@ -62,77 +65,74 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         }
     }
 
-    /// <summary>Renews what was granted; now and then under a key, and again through the other instances until that is settled.</summary>
+    /// <summary>Renews a lease. Some renewals use an idempotency key and are retried at other instances.</summary>
     internal async Task RenewAsync(Held held)
     {
         LockOperation wanted = Later(LockCall.Renew, held);
         TimeSpan? ttl = _random.Next(3) == 0 ? TimeSpan.FromMilliseconds(_random.Next(500, 4_000)) : null;
         wanted = wanted with { Ttl = ttl * (1 - cluster.Drift) ?? wanted.Ttl };
-        // One under a key that makes the lease shorter may be answered, when it is repeated, with the end of that shorter lease.
+        // Use a key only if the TTL is unchanged. The retry of a renewal that shortened the TTL could correctly find the lease expired,
+        // which the checker would report as an early expiry.
         string? key = ttl is null && _random.Next(4) == 0 ? string.Create(CultureInfo.InvariantCulture, $"{name}-{++_renewals}") : null;
-        Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: false).ConfigureAwait(false);
+        Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: false);
         while (key is not null && answer.NeedsRepetition && MayRepeat(wanted))
         {
-            await PauseAsync(5, 100).ConfigureAwait(false);
+            await PauseAsync(5, 100);
             wanted = wanted with { Instance = wanted.Instance + 1, Repeated = history.Now };
-            answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: true).ConfigureAwait(false);
+            answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: true);
         }
 
         Record(held.Prize, wanted, answer);
     }
 
-    /// <summary>Releases what was granted.</summary>
+    /// <summary>Releases a lease.</summary>
     /// <param name="held">The lease.</param>
-    /// <param name="insists">Whether to ask under a key, and again through the other instances until it is settled.</param>
+    /// <param name="insists">Whether to use an idempotency key and retry at other instances until the outcome is known.</param>
     internal async Task ReleaseAsync(Held held, bool insists)
     {
         LockOperation wanted = Later(LockCall.Release, held);
         int instance = wanted.Instance;
-        Answer<Lease> answer = await ReleaseOnceAsync(instance, held, insists, repeats: false).ConfigureAwait(false);
+        Answer<Lease> answer = await ReleaseOnceAsync(instance, held, insists, repeats: false);
         while (insists && answer.NeedsRepetition && MayRepeat(wanted))
         {
-            await PauseAsync(10, 200).ConfigureAwait(false);
-            answer = await ReleaseOnceAsync(++instance, held, insists, repeats: true).ConfigureAwait(false);
+            await PauseAsync(10, 200);
+            answer = await ReleaseOnceAsync(++instance, held, insists, repeats: true);
         }
 
         Record(held.Prize, wanted, answer);
     }
 
-    /// <summary>Looks who waits for a lock.</summary>
+    /// <summary>Reads a lock's waiters and records them.</summary>
     internal async Task LookAsync(string lockName)
     {
         TimeSpan invoked = history.Now;
-        Answer<LockState> answer = await cluster
-            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-                new Answer<LockState>(Answer<LockState>.Ok, await service.Locks.GetAsync(lockName, aborted).ConfigureAwait(false))
-            )
-            .ConfigureAwait(false);
+        Answer<LockState> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+            new Answer<LockState>(Answer<LockState>.Ok, await service.Locks.GetAsync(lockName, aborted))
+        );
         if (answer.Value is { } state)
         {
             history.Add(new QueueSighting(lockName, invoked, history.Now, [.. state.Waiters.Select(waiter => waiter.Owner)]));
         }
     }
 
-    /// <summary>Asks who leads, or waits for a later term.</summary>
-    /// <param name="election">The election.</param>
-    /// <param name="after">The latest term that the same onlooker has seen.</param>
-    /// <returns>The term that it sees now; the earlier one if nobody leads, or nobody could tell.</returns>
+    /// <summary>Reads the current leader or waits for a later term, and checks that the term does not decrease.</summary>
+    /// <param name="election">The election's name.</param>
+    /// <param name="after">The latest term that this observer has seen.</param>
+    /// <returns>The current term, or <paramref name="after"/> if there is no leader or the request failed.</returns>
     internal async Task<long> LookWhoLeadsAsync(string election, long after)
     {
         TimeSpan wait = _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500);
-        Answer<ElectionState> answer = await cluster
-            .Caller.AskAsync(
-                _random.Next(cluster.Instances.Length),
-                async (service, aborted) =>
-                    new Answer<ElectionState>(
-                        Answer<ElectionState>.Ok,
-                        wait == TimeSpan.Zero
-                            ? await service.Elections.GetAsync(election, aborted).ConfigureAwait(false)
-                            : await service.Elections.WaitForLeaderAsync(election, after, wait, aborted).ConfigureAwait(false)
-                    ),
-                wait
-            )
-            .ConfigureAwait(false);
+        Answer<ElectionState> answer = await cluster.Caller.AskAsync(
+            _random.Next(cluster.Instances.Length),
+            async (service, aborted) =>
+                new Answer<ElectionState>(
+                    Answer<ElectionState>.Ok,
+                    wait == TimeSpan.Zero
+                        ? await service.Elections.GetAsync(election, aborted)
+                        : await service.Elections.WaitForLeaderAsync(election, after, wait, aborted)
+                ),
+            wait
+        );
         if (answer.Value?.Leader is not { } leader)
         {
             return after;
@@ -146,18 +146,13 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         return leader.Term;
     }
 
-    /// <summary>Asks another instance whether the token of a lock is valid, which it is as long as its holder may count on it.</summary>
+    /// <summary>Checks that a random instance accepts the holder's fencing token while the lease is certainly valid.</summary>
     internal async Task VerifyAsync(Held held)
     {
         LockOperation grant = held.Operation;
-        Answer<bool> answer = await cluster
-            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-                new Answer<bool>(
-                    Answer<bool>.Ok,
-                    await service.Locks.VerifyAsync(held.Prize.Locks[0].Name, grant.Token, aborted).ConfigureAwait(false)
-                )
-            )
-            .ConfigureAwait(false);
+        Answer<bool> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+            new Answer<bool>(Answer<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Locks[0].Name, grant.Token, aborted))
+        );
         if (answer is { Outcome: CallOutcome.Done, Value: false } && history.Now < grant.Deadline)
         {
             cluster.Caller.Report($"At {history.Now.TotalMilliseconds} ms the token of a present holder is not valid: {grant}.");
@@ -167,7 +162,9 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
     internal Task PauseAsync(int leastMs, int mostMs) =>
         Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
 
-    /// <summary>A repetition must come within the retention, and its answer too.</summary>
+    /// <summary>
+    /// Retries stop after half the retention period, so that the idempotency record still exists when the last one is executed.
+    /// </summary>
     private bool MayRepeat(LockOperation wanted) => history.Now - wanted.Invoked < cluster.Retention / 2;
 
     private Task<Answer<Lease>> AskAsync(Prize prize, LockOperation wanted, bool isKeyed, bool repeats, CancellationToken hangUp)
@@ -185,7 +182,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         return cluster.Caller.AskAsync(
             wanted.Instance,
             async (service, aborted) =>
-                await prize.AcquireAsync(service, options, aborted).ConfigureAwait(false) switch
+                await prize.AcquireAsync(service, options, aborted) switch
                 {
                     null => new Answer<Lease>(Answer<Lease>.Held),
                     { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
@@ -201,9 +198,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         cluster.Caller.AskAsync(
             instance,
             async (service, aborted) =>
-                await held
-                    .Prize.RenewAsync(service, held.Operation.LeaseId, ttl, key is null ? null : Caller.Key("renew", key), aborted)
-                    .ConfigureAwait(false)
+                await held.Prize.RenewAsync(service, held.Operation.LeaseId, ttl, key is null ? null : Caller.Key("renew", key), aborted)
                     is { } lease
                     ? new Answer<Lease>(Answer<Lease>.Ok, lease)
                     : new Answer<Lease>(Answer<Lease>.Ended),
@@ -215,9 +210,11 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
             instance,
             async (service, _) =>
                 new Answer<Lease>(
-                    await held
-                        .Prize.ReleaseAsync(service, held.Operation.LeaseId, isKeyed ? Caller.Key("release", held.Operation.Owner) : null)
-                        .ConfigureAwait(false)
+                    await held.Prize.ReleaseAsync(
+                        service,
+                        held.Operation.LeaseId,
+                        isKeyed ? Caller.Key("release", held.Operation.Owner) : null
+                    )
                         ? Answer<Lease>.Ok
                         : Answer<Lease>.Ended
                 ),
@@ -235,7 +232,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
             Waited = TimeSpan.Zero,
         };
 
-    /// <summary>A careful client counts on less than it was told, by as much as clocks may be wrong.</summary>
+    /// <summary>Records an operation. Durations are shortened by the maximum clock drift, as a careful client would do.</summary>
     private LockOperation Record(Prize prize, LockOperation wanted, Answer<Lease> answer)
     {
         double certain = 1 - cluster.Drift;
@@ -282,7 +279,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
     }
 }
 
-/// <summary>What became of an acquisition.</summary>
-/// <param name="Prize">What was asked for.</param>
-/// <param name="Operation">As it was recorded of one lock; of several, with the lease's own id.</param>
+/// <summary>The result of an acquire.</summary>
+/// <param name="Prize">The requested resource.</param>
+/// <param name="Operation">The recorded operation. For a multi-lock it has the real lease id, not the per-lock ids in the history.</param>
 internal sealed record Held(Prize Prize, LockOperation Operation);

@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using LockService.Recipes.Store;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Callers of all manners who contend for a few locks, for several at once, for the lead, or for permits: in both modes, with and without waiting, who hang up,
-/// come back under the same key, renew through other instances and at the same time, forget to renew, and write and release when it is too late.
+/// The workload for locks, multi-locks, elections and semaphores. Clients use both modes, wait or do not, disconnect, retry with an
+/// idempotency key, renew concurrently through other instances, let leases expire, and write and release too late.
 /// </summary>
 internal sealed class LeasePlay : IPlay
 {
@@ -46,11 +45,11 @@ internal sealed class LeasePlay : IPlay
 
     public async Task RunAsync()
     {
-        await (_setter?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (_setter?.BeginAsync() ?? Task.CompletedTask);
         Task looking = _kind == LeaseKind.Several ? Task.CompletedTask : _setter?.RunAsync(() => _isOver) ?? LookAsync();
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(3, 25)))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(3, 25))));
         _isOver = true;
-        await looking.ConfigureAwait(false);
+        await looking;
     }
 
     public Task ConcludeAsync() => Task.CompletedTask;
@@ -65,7 +64,8 @@ internal sealed class LeasePlay : IPlay
             new Dictionary<string, double>()
         );
 
-        // A caller that waits for several locks, and those behind it, do not get one as soon as its lease has ended; nor does a leader's successor.
+        // Check the overshoot only for single locks. For the other kinds, the next waiter can have valid reasons not to be granted at the
+        // expiry, such as waiting for other locks.
         yield return _kind == LeaseKind.Single
             ? LeaseChecker.Check(_history, faults.Allow(_cluster.Drift, _cluster.Distance))
             : LeaseChecker.Check(_history, TimeSpan.MaxValue);
@@ -83,8 +83,8 @@ internal sealed class LeasePlay : IPlay
 
         if (_kind == LeaseKind.Several)
         {
-            // After faults the times of two instances may differ by so much, and their clocks may be wrong, too.
-            yield return MinHoldChecker.Check(_history, SharedClock.MostApart + TimeSpan.FromMilliseconds(100));
+            // The tolerance covers differences between the instances' shared clocks after faults, and clock drift.
+            yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300));
         }
 
         if (_kind == LeaseKind.Single)
@@ -93,7 +93,10 @@ internal sealed class LeasePlay : IPlay
         }
     }
 
-    /// <summary>What the log says of this play's own resources: only the play of others knows with which priority somebody asked for them.</summary>
+    /// <summary>
+    /// The transaction log, restricted to this workload's resources. The log checker needs each request's priority, which only its own
+    /// workload knows.
+    /// </summary>
     private IEnumerable<LoggedTransaction> LogOf(string folder)
     {
         HashSet<string> paths = [.. _names.Select(name => $"{_cluster.Options.Root}/{folder}/{name}")];
@@ -121,25 +124,23 @@ internal sealed class LeasePlay : IPlay
                 _ => Between(1_000, 6_000),
             };
             TimeSpan? patience = _random.Next(10) == 0 ? Between(0, 300) : null;
-            Held held = await _client
-                .AcquireAsync(NextPrize(), Between(500, 4_000), wait, patience, insists: _random.Next(5) == 0)
-                .ConfigureAwait(false);
+            Held held = await _client.AcquireAsync(NextPrize(), Between(500, 4_000), wait, patience, insists: _random.Next(5) == 0);
             if (held.Operation.Outcome == CallOutcome.Done)
             {
-                await HoldAsync(held).ConfigureAwait(false);
+                await HoldAsync(held);
             }
             else if (held.Operation is { HungUp: null, Status: 0 or >= 500 })
             {
-                await _client.PauseAsync(50, 250).ConfigureAwait(false);
+                await _client.PauseAsync(50, 250);
             }
 
-            await _client.PauseAsync(0, 50).ConfigureAwait(false);
+            await _client.PauseAsync(0, 50);
         }
     }
 
     private Prize NextPrize()
     {
-        // The first ones are in demand.
+        // Bias towards the first resources, so that they are heavily contended.
         string name = _names[Math.Min(_random.Next(_names.Length), _random.Next(_names.Length))];
         switch (_kind)
         {
@@ -181,40 +182,40 @@ internal sealed class LeasePlay : IPlay
             case 0:
                 for (int i = _random.Next(1, 4); i > 0; i--)
                 {
-                    await Task.Delay(grant.Ttl / 3, _cluster.Outside.Clock).ConfigureAwait(false);
-                    await _client.RenewAsync(held).ConfigureAwait(false);
+                    await Task.Delay(grant.Ttl / 3, _cluster.Outside.Clock);
+                    await _client.RenewAsync(held);
                 }
 
                 break;
             case 1:
-                await Task.WhenAll(_client.RenewAsync(held), _client.RenewAsync(held)).ConfigureAwait(false);
+                await Task.WhenAll(_client.RenewAsync(held), _client.RenewAsync(held));
                 break;
             case 2:
-                // It comes back too late.
+                // Stall until after the lease has expired.
                 TimeSpan left = grant.Deadline - _history.Now + Between(0, 600);
-                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _cluster.Outside.Clock).ConfigureAwait(false);
+                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _cluster.Outside.Clock);
                 break;
             case 3:
-                // It renews in the last moment.
+                // Renew at the last moment, to race with the expiry.
                 TimeSpan last = grant.Deadline - _history.Now - TimeSpan.FromMilliseconds(_random.NextDouble() * 8);
-                await Task.Delay(last > TimeSpan.Zero ? last : TimeSpan.Zero, _cluster.Outside.Clock).ConfigureAwait(false);
-                await _client.RenewAsync(held).ConfigureAwait(false);
+                await Task.Delay(last > TimeSpan.Zero ? last : TimeSpan.Zero, _cluster.Outside.Clock);
+                await _client.RenewAsync(held);
                 break;
             case 4 when _kind is LeaseKind.Single or LeaseKind.Several:
-                await _client.VerifyAsync(held).ConfigureAwait(false);
+                await _client.VerifyAsync(held);
                 break;
             case 5:
                 releases = false;
                 break;
             default:
-                await _client.PauseAsync(0, 30).ConfigureAwait(false);
+                await _client.PauseAsync(0, 30);
                 break;
         }
 
         Array.ForEach(read, one => one.Store.Write(grant.Token, one.Content));
         if (releases)
         {
-            await _client.ReleaseAsync(held, insists: _random.Next(5) == 0).ConfigureAwait(false);
+            await _client.ReleaseAsync(held, insists: _random.Next(5) == 0);
         }
     }
 
@@ -225,32 +226,32 @@ internal sealed class LeasePlay : IPlay
         {
             if (_kind == LeaseKind.Lead)
             {
-                term = await _client.LookWhoLeadsAsync(_names[0], term).ConfigureAwait(false);
+                term = await _client.LookWhoLeadsAsync(_names[0], term);
             }
             else
             {
-                await _client.LookAsync(_names[_random.Next(_names.Length)]).ConfigureAwait(false);
+                await _client.LookAsync(_names[_random.Next(_names.Length)]);
             }
 
-            await _client.PauseAsync(50, 400).ConfigureAwait(false);
+            await _client.PauseAsync(50, 400);
         }
     }
 
     private TimeSpan Between(int least, int most) => TimeSpan.FromMilliseconds(_random.Next(least, most));
 }
 
-/// <summary>What callers contend for.</summary>
+/// <summary>The kind of resource that a <see cref="LeasePlay"/> uses.</summary>
 internal enum LeaseKind
 {
-    /// <summary>One lock at a time.</summary>
+    /// <summary>Single locks.</summary>
     Single,
 
-    /// <summary>Several locks at once, among callers who want one of them.</summary>
+    /// <summary>Multi-locks, mixed with single-lock requests for the same locks.</summary>
     Several,
 
-    /// <summary>The lead of an election.</summary>
+    /// <summary>Leadership of an election.</summary>
     Lead,
 
-    /// <summary>Permits of semaphores, and members of pools.</summary>
+    /// <summary>Semaphore permits and pool members.</summary>
     Permits,
 }

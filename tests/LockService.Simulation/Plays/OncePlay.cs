@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Once;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -8,12 +10,11 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Callers who want values that one of them is to compute. Loaders are slow, give up, forget, renew, and publish when it is too late; now and then a
-/// value is removed.
+/// The workload for <c>once</c> values. Loaders are slow, give up, vanish, renew, or publish too late, and values are occasionally removed.
 /// </summary>
 internal sealed class OncePlay : IPlay
 {
-    /// <summary>By how much instances' readings of the shared time may differ, and some more for calls that are under way.</summary>
+    /// <summary>The tolerance for differences between the instances' shared clocks, plus the latency of requests.</summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(2);
 
     private readonly Cluster _cluster;
@@ -48,14 +49,14 @@ internal sealed class OncePlay : IPlay
             string key = _keys[_random.Next(_keys.Length)];
             if (_random.Next(25) == 0)
             {
-                await RemoveAsync(key).ConfigureAwait(false);
+                await RemoveAsync(key);
             }
             else
             {
-                await WantAsync(key).ConfigureAwait(false);
+                await WantAsync(key);
             }
 
-            await _client.PauseAsync(0, 300).ConfigureAwait(false);
+            await _client.PauseAsync(0, 300);
         }
     }
 
@@ -65,28 +66,26 @@ internal sealed class OncePlay : IPlay
         TimeSpan wait = _random.Next(4) == 0 ? TimeSpan.Zero : _client.Between(100, 4_000);
         using CancellationTokenSource patience = _client.Patience(12, 300);
         TimeSpan invoked = _client.Now;
-        Answer<OnceResult> answer = await _client
-            .AskAsync(
-                isKeyed: _random.Next(4) == 0,
-                async (service, request, aborted) =>
+        Answer<OnceResult> answer = await _client.AskAsync(
+            isKeyed: _random.Next(4) == 0,
+            async (service, request, aborted) =>
+            {
+                var options = new AcquireOptions
                 {
-                    var options = new AcquireOptions
-                    {
-                        Owner = "",
-                        Ttl = ttl,
-                        Wait = wait,
-                        Key = request,
-                    };
-                    OnceResult result = await service.Once.GetAsync(key, options, aborted).ConfigureAwait(false);
-                    return new Answer<OnceResult>(
-                        result is OnceResult.Reader or OnceResult.Loader ? Answer<bool>.Ok : Answer<bool>.Held,
-                        result
-                    );
-                },
-                wait,
-                patience.Token
-            )
-            .ConfigureAwait(false);
+                    Owner = "",
+                    Ttl = ttl,
+                    Wait = wait,
+                    Key = request,
+                };
+                OnceResult result = await service.Once.GetAsync(key, options, aborted);
+                return new Answer<OnceResult>(
+                    result is OnceResult.Reader or OnceResult.Loader ? Answer<bool>.Ok : Answer<bool>.Held,
+                    result
+                );
+            },
+            wait,
+            patience.Token
+        );
         if (answer.Value is OnceResult.Reader reader)
         {
             _reads.Add(new ValueRead(key, Encoding.ASCII.GetString(reader.Json.Span), invoked, _client.Now));
@@ -102,55 +101,48 @@ internal sealed class OncePlay : IPlay
                 Granted = _client.Now,
                 Until = invoked + Certain(grant.Waited + grant.Ttl),
             };
-            await LoadAsync(turn, grant).ConfigureAwait(false);
+            await LoadAsync(turn, grant);
         }
     }
 
     private async Task LoadAsync(LoaderTurn turn, LockGrant grant)
     {
-        _cluster.Tell("client", $"is to compute: {turn}");
+        _cluster.Tell("client", $"becomes the loader: {turn}");
         switch (_random.Next(10))
         {
             case 0:
-                // It forgets.
+                // The loader vanishes.
                 _turns.Add(turn);
                 return;
             case 1:
                 _turns.Add(turn with { Until = Earlier(turn.Until) });
-                await _client
-                    .AskAsync(isKeyed: false, async (service, _, _) =>
-                        new Answer<bool>(
-                            Answer<bool>.Ok,
-                            await service.Once.ReleaseAsync(turn.Key, grant.LeaseId, null).ConfigureAwait(false)
-                        )
-                    )
-                    .ConfigureAwait(false);
+                await _client.AskAsync(isKeyed: false, async (service, _, _) =>
+                    new Answer<bool>(Answer<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId, null))
+                );
                 return;
             case 2:
-                // It is too slow, or nearly.
+                // Publish just before or after the lease expires.
                 TimeSpan left = turn.Until - _client.Now + _client.Between(-20, 600);
-                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _cluster.Outside.Clock).ConfigureAwait(false);
+                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _cluster.Outside.Clock);
                 break;
             case 3:
-                await _client.PauseAsync(0, 300).ConfigureAwait(false);
+                await _client.PauseAsync(0, 300);
                 TimeSpan sent = _client.Now;
-                Answer<bool> renewed = await _client
-                    .AskAsync(isKeyed: false, async (service, _, aborted) =>
-                        new Answer<bool>(
-                            await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, null, aborted).ConfigureAwait(false) is null
-                                ? Answer<bool>.Ended
-                                : Answer<bool>.Ok
-                        )
+                Answer<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+                    new Answer<bool>(
+                        await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, null, aborted) is null
+                            ? Answer<bool>.Ended
+                            : Answer<bool>.Ok
                     )
-                    .ConfigureAwait(false);
+                );
                 turn = renewed.Outcome == CallOutcome.Done ? turn with { Until = sent + Certain(grant.Ttl) } : turn;
                 break;
             default:
-                await _client.PauseAsync(0, 300).ConfigureAwait(false);
+                await _client.PauseAsync(0, 300);
                 break;
         }
 
-        await PublishAsync(turn, grant).ConfigureAwait(false);
+        await PublishAsync(turn, grant);
     }
 
     private async Task PublishAsync(LoaderTurn turn, LockGrant grant)
@@ -162,17 +154,13 @@ internal sealed class OncePlay : IPlay
             PublishInvoked = _client.Now,
             Keep = _client.Between(1, 6_000),
         };
-        Answer<bool> answer = await _client
-            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
-                new Answer<bool>(
-                    await service
-                        .Once.PublishAsync(turn.Key, grant.LeaseId, Encoding.ASCII.GetBytes(turn.Value), turn.Keep, request, aborted)
-                        .ConfigureAwait(false)
-                        ? Answer<bool>.Ok
-                        : Answer<bool>.Ended
-                )
+        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+            new Answer<bool>(
+                await service.Once.PublishAsync(turn.Key, grant.LeaseId, Encoding.ASCII.GetBytes(turn.Value), turn.Keep, request, aborted)
+                    ? Answer<bool>.Ok
+                    : Answer<bool>.Ended
             )
-            .ConfigureAwait(false);
+        );
         _turns.Add(turn with { Outcome = answer.Outcome, PublishCompleted = _client.Now });
         _cluster.Tell("client", _turns[^1].ToString());
     }
@@ -180,20 +168,18 @@ internal sealed class OncePlay : IPlay
     private async Task RemoveAsync(string key)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> answer = await _client
-            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
-            {
-                await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted).ConfigureAwait(false);
-                return new Answer<bool>(Answer<bool>.Ok);
-            })
-            .ConfigureAwait(false);
-        // It takes several steps: some may have been done even if it was refused.
+        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+        {
+            await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted);
+            return new Answer<bool>(Answer<bool>.Ok);
+        });
+        // Treat every failed removal as having an unknown outcome.
         _removals.Add(new ValueRemoval(key, invoked, answer.Outcome == CallOutcome.Done ? _client.Now : null));
         _cluster.Tell("client", _removals[^1].ToString());
     }
 
     private TimeSpan Earlier(TimeSpan until) => until < _client.Now ? until : _client.Now;
 
-    /// <summary>What a careful client counts on: clocks may be wrong.</summary>
+    /// <summary>The part of a lease that a client can rely on despite clock drift.</summary>
     private TimeSpan Certain(TimeSpan lease) => lease * (1 - _cluster.Drift);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using LockService.Recipes;
+using LockService.Recipes.Semaphores;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,14 +8,15 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Decides how many permits semaphores have, or which, and changes it while others use them. Also looks whether free permits are taken by those who wait.
+/// Changes the limits and pool members of semaphores while they are in use. It also checks that a waiter does not keep waiting while enough
+/// permits are free.
 /// </summary>
 internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOnlyList<string> names)
 {
-    /// <summary>The most permits that a semaphore ever has here.</summary>
+    /// <summary>The highest limit that it sets.</summary>
     internal const int Most = 6;
 
-    /// <summary>Far longer than a waiter needs to take what is free while nothing is broken.</summary>
+    /// <summary>How long a waiter may wait for free permits in a history without faults.</summary>
     private static readonly TimeSpan s_idle = TimeSpan.FromSeconds(1);
 
     private readonly Random _random = cluster.Random;
@@ -25,14 +27,14 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
 
     internal IReadOnlyList<PermitChange> Changes => _changes;
 
-    /// <summary>Sets all of them for the first time.</summary>
+    /// <summary>Sets the initial limit of every semaphore.</summary>
     internal async Task BeginAsync()
     {
         foreach (string name in names)
         {
             do
             {
-                await SetAsync(name).ConfigureAwait(false);
+                await SetAsync(name);
             } while (_changes[^1].Version is null);
         }
     }
@@ -45,21 +47,21 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
             string name = names[_random.Next(names.Count)];
             if (isRestless && _random.Next(4) == 0)
             {
-                await SetAsync(name).ConfigureAwait(false);
+                await SetAsync(name);
             }
             else
             {
-                await LookAsync(name).ConfigureAwait(false);
+                await LookAsync(name);
             }
 
-            await PauseAsync(20, 300).ConfigureAwait(false);
+            await PauseAsync(20, 300);
         }
     }
 
     internal CheckReport Check(FaultTimes faults) =>
         new("free permits", faults.Count == 0 ? _idle : [], new Dictionary<string, double> { ["changes"] = _changes.Count });
 
-    /// <summary>Sets one, under a key, until it is known to be done.</summary>
+    /// <summary>Sets a random limit or pool, retrying with an idempotency key.</summary>
     private async Task SetAsync(string name)
     {
         int limit = _random.Next(1, Most + 1);
@@ -76,12 +78,12 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
         string key = string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = history.Now;
         int instance = _random.Next(cluster.Instances.Length);
-        Answer<SemaphoreState?> answer = await AskAsync(repeats: false).ConfigureAwait(false);
+        Answer<SemaphoreState?> answer = await AskAsync(repeats: false);
         while (answer.NeedsRepetition && history.Now - invoked < cluster.Retention / 2)
         {
-            await PauseAsync(10, 200).ConfigureAwait(false);
+            await PauseAsync(10, 200);
             instance++;
-            answer = await AskAsync(repeats: true).ConfigureAwait(false);
+            answer = await AskAsync(repeats: true);
         }
 
         _changes.Add(new PermitChange(name, invoked, limit, members, answer.Value?.Version));
@@ -93,32 +95,25 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
                 async (service, aborted) =>
                     new Answer<SemaphoreState?>(
                         Answer<SemaphoreState?>.Ok,
-                        await service
-                            .Semaphores.SetAsync(
-                                name,
-                                new SemaphoreSettings(limit, members),
-                                StateCondition.None,
-                                Caller.Key("set", key),
-                                aborted
-                            )
-                            .ConfigureAwait(false)
+                        await service.Semaphores.SetAsync(
+                            name,
+                            new SemaphoreSettings(limit, members),
+                            StateCondition.None,
+                            Caller.Key("set", key),
+                            aborted
+                        )
                     ),
                 repeats: repeats
             );
     }
 
-    /// <summary>Remembers who is first in line, and for how long there has been enough for it.</summary>
+    /// <summary>Reads the semaphore, and tracks how long enough permits have been free for its first waiter.</summary>
     private async Task LookAsync(string name)
     {
         TimeSpan invoked = history.Now;
-        Answer<SemaphoreState?> answer = await cluster
-            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-                new Answer<SemaphoreState?>(
-                    Answer<SemaphoreState?>.Ok,
-                    await service.Semaphores.GetAsync(name, aborted).ConfigureAwait(false)
-                )
-            )
-            .ConfigureAwait(false);
+        Answer<SemaphoreState?> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+            new Answer<SemaphoreState?>(Answer<SemaphoreState?>.Ok, await service.Semaphores.GetAsync(name, aborted))
+        );
         if (answer.Value is not { Waiters: [var first, ..] } state || first.Permits > state.Available)
         {
             _seen.Remove(name);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using LockService.Recipes;
+using LockService.Recipes.Queues;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing;
@@ -9,8 +10,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Producers of one queue, with keys and without, some of whose messages are of groups, and consumers, of whom some die, give back, extend, come too late, or acknowledge under a key again
-/// and again. Consumers go on until the queue is empty.
+/// The queue workload. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, nack, extend, crash,
+/// or respond too late, until the queue is empty.
 /// </summary>
 internal sealed class QueuePlay : IPlay
 {
@@ -33,39 +34,37 @@ internal sealed class QueuePlay : IPlay
 
     public async Task RunAsync()
     {
-        // A dead letter would be left when everything else is done.
+        // Disable dead-lettering, because a dead letter would keep the queue from draining.
         var endless = new QueueSettings { MaxDeliveries = 0 };
         while (
             !(
                 await AskAsync(isKeyed: false, async (service, _, aborted) =>
-                        await service.Queues.SetAsync(Name, endless, StateCondition.None, null, aborted).ConfigureAwait(false) is not null
-                    )
-                    .ConfigureAwait(false)
+                    await service.Queues.SetAsync(Name, endless, StateCondition.None, null, aborted) is not null
+                )
             ).Value
         )
         {
-            await PauseAsync(100, 200).ConfigureAwait(false);
+            await PauseAsync(100, 200);
         }
 
         int producers = _producers = _random.Next(1, 4);
         Task[] consumers = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => ConsumeAsync())];
-        await Task.WhenAll(Enumerable.Range(0, producers).Select(producer => ProduceAsync(producer, _random.Next(5, 40))))
-            .ConfigureAwait(false);
-        while (await LengthAsync().ConfigureAwait(false) != 0)
+        await Task.WhenAll(Enumerable.Range(0, producers).Select(producer => ProduceAsync(producer, _random.Next(5, 40))));
+        while (await LengthAsync() != 0)
         {
-            await PauseAsync(200, 400).ConfigureAwait(false);
+            await PauseAsync(200, 400);
         }
 
         _isDrained = true;
-        await Task.WhenAll(consumers).ConfigureAwait(false);
+        await Task.WhenAll(consumers);
     }
 
-    /// <summary>What came into the queue late, by a request of which nobody knew, has to be taken out.</summary>
+    /// <summary>Drains messages that arrived late, from enqueues with an unknown outcome.</summary>
     public async Task ConcludeAsync()
     {
-        while (await LengthAsync().ConfigureAwait(false) != 0)
+        while (await LengthAsync() != 0)
         {
-            await TakeAsync(100, AcknowledgeAsync).ConfigureAwait(false);
+            await TakeAsync(100, AcknowledgeAsync);
         }
     }
 
@@ -84,29 +83,28 @@ internal sealed class QueuePlay : IPlay
                     .Select(part => string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}/{part}")),
             ];
             string? group = _random.Next(2) == 0 ? $"group {_random.Next(3)}" : null;
-            Answer<bool> answer = await AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-                {
-                    NewMessage[] messages =
-                    [
-                        .. bodies.Select(body => new NewMessage(Encoding.ASCII.GetBytes(body)) { Priority = priority, GroupId = group }),
-                    ];
-                    await service.Queues.EnqueueAsync(Name, messages, key, aborted).ConfigureAwait(false);
-                    return true;
-                })
-                .ConfigureAwait(false);
-            _cluster.Tell("client", $"enqueue of {bodies[0]} and others: {answer.Status}");
-            switch (answer.Outcome)
+            Answer<bool> response = await AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+            {
+                NewMessage[] messages =
+                [
+                    .. bodies.Select(body => new NewMessage(Encoding.ASCII.GetBytes(body)) { Priority = priority, GroupId = group }),
+                ];
+                await service.Queues.EnqueueAsync(Name, messages, key, aborted);
+                return true;
+            });
+            _cluster.Tell("client", $"enqueue of {bodies[0]} and others: {response.Status}");
+            switch (response.Outcome)
             {
                 case CallOutcome.Done:
                     Array.ForEach(bodies, body => _checker.Enqueued(producer, priority, body, certain: true, group));
                     break;
                 case CallOutcome.Unknown:
-                    // It may come into the queue behind what this producer sends next: it counts as the only message of another one.
+                    // This enqueue may be applied after the producer's next one, so record each message under a new producer id.
                     Array.ForEach(bodies, body => _checker.Enqueued(_producers++, priority, body, certain: false, group));
                     break;
             }
 
-            await PauseAsync(0, 200).ConfigureAwait(false);
+            await PauseAsync(0, 200);
         }
     }
 
@@ -114,15 +112,15 @@ internal sealed class QueuePlay : IPlay
     {
         while (!_isDrained)
         {
-            if (!await TakeAsync(_random.Next(1, 4), ProcessAsync).ConfigureAwait(false))
+            if (!await TakeAsync(_random.Next(1, 4), ProcessAsync))
             {
-                // Each dequeue of which nobody knows makes the order of the messages less certain.
-                await PauseAsync(200, 800).ConfigureAwait(false);
+                // Back off, because every dequeue with an unknown outcome weakens the order check.
+                await PauseAsync(200, 800);
             }
         }
     }
 
-    /// <returns>False if it could not be asked.</returns>
+    /// <returns>False if the dequeue failed or its response came too late.</returns>
     private async Task<bool> TakeAsync(int max, Func<LeasedMessage, QueueChecker.Delivery, Task> process)
     {
         var wait = TimeSpan.FromMilliseconds(_random.Next(3) * 200);
@@ -130,12 +128,12 @@ internal sealed class QueuePlay : IPlay
         int instance = _random.Next(_cluster.Instances.Length);
         long first = _checker.Now;
         long sentAt = first;
-        Answer<IReadOnlyList<LeasedMessage>> answer = await AskAsync(repeats: false).ConfigureAwait(false);
-        while (key is not null && answer.NeedsRepetition && _checker.Now - first < (_cluster.Retention / 2).Ticks)
+        Answer<IReadOnlyList<LeasedMessage>> response = await AskAsync(repeats: false);
+        while (key is not null && response.NeedsRepetition && _checker.Now - first < (_cluster.Retention / 2).Ticks)
         {
-            await PauseAsync(10, 200).ConfigureAwait(false);
+            await PauseAsync(10, 200);
             sentAt = _checker.Now;
-            answer = await AskAsync(repeats: true).ConfigureAwait(false);
+            response = await AskAsync(repeats: true);
         }
 
         Task<Answer<IReadOnlyList<LeasedMessage>>> AskAsync(bool repeats) =>
@@ -146,26 +144,26 @@ internal sealed class QueuePlay : IPlay
                     KeyedRequest? request = key is null ? null : Caller.Key("dequeue", key);
                     return new Answer<IReadOnlyList<LeasedMessage>>(
                         Answer<bool>.Ok,
-                        await service.Queues.DequeueAsync(Name, max, wait, _lease, request, aborted).ConfigureAwait(false)
+                        await service.Queues.DequeueAsync(Name, max, wait, _lease, request, aborted)
                     );
                 },
                 wait,
                 repeats: repeats
             );
 
-        if (answer.Outcome == CallOutcome.Unknown)
+        if (response.Outcome == CallOutcome.Unknown)
         {
             _checker.DequeueDoubtful(max, first);
         }
 
-        if (answer.Value is not { } messages)
+        if (response.Value is not { } messages)
         {
             return false;
         }
 
         if (_checker.Now - sentAt >= Certain(_lease).Ticks)
         {
-            // The lease was over before the answer came: these were given to nobody.
+            // The lease expired before the response arrived, so treat the messages as not delivered.
             _checker.DequeueDoubtful(messages.Count, first);
             return false;
         }
@@ -176,10 +174,10 @@ internal sealed class QueuePlay : IPlay
         ];
         foreach ((LeasedMessage message, QueueChecker.Delivery delivery) in taken)
         {
-            // A repetition has begun the lease anew.
+            // A retry restarts the lease, so count it from the last attempt.
             _checker.Extended(delivery, sentAt, Certain(_lease));
             _cluster.Tell("client", $"delivery {message.DeliveryCount} of {Body(message)}");
-            await process(message, delivery).ConfigureAwait(false);
+            await process(message, delivery);
         }
 
         return true;
@@ -190,17 +188,16 @@ internal sealed class QueuePlay : IPlay
         switch (_random.Next(24))
         {
             case 0:
-                // The consumer dies.
+                // The consumer crashes.
                 return;
             case 1:
-                await PauseAsync((int)_lease.TotalMilliseconds, (int)_lease.TotalMilliseconds + 500).ConfigureAwait(false);
+                await PauseAsync((int)_lease.TotalMilliseconds, (int)_lease.TotalMilliseconds + 500);
                 break;
             case 2 or 3:
                 long sentAt = _checker.Now;
                 Answer<bool> extended = await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                        service.Queues.ExtendAsync(Name, leases, 2 * _lease, key, aborted)
-                    )
-                    .ConfigureAwait(false);
+                    service.Queues.ExtendAsync(Name, leases, 2 * _lease, key, aborted)
+                );
                 if (extended.Outcome == CallOutcome.Done)
                 {
                     _checker.Extended(delivery, sentAt, Certain(2 * _lease));
@@ -211,27 +208,25 @@ internal sealed class QueuePlay : IPlay
                 _checker.LettingGo(delivery);
                 var delay = TimeSpan.FromMilliseconds(_random.Next(2) * 100);
                 await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                        service.Queues.NackAsync(Name, leases, delay, key, aborted, "it failed")
-                    )
-                    .ConfigureAwait(false);
+                    service.Queues.NackAsync(Name, leases, delay, key, aborted, "it failed")
+                );
                 return;
             default:
-                await PauseAsync(0, 30).ConfigureAwait(false);
+                await PauseAsync(0, 30);
                 break;
         }
 
-        await AcknowledgeAsync(message, delivery).ConfigureAwait(false);
+        await AcknowledgeAsync(message, delivery);
     }
 
     private async Task AcknowledgeAsync(LeasedMessage message, QueueChecker.Delivery delivery)
     {
         _checker.LettingGo(delivery);
-        Answer<bool> answer = await ChangeAsync(message, isKeyed: _random.Next(2) == 0, (service, leases, key, aborted) =>
-                service.Queues.AckAsync(Name, leases, key, aborted)
-            )
-            .ConfigureAwait(false);
-        _cluster.Tell("client", $"acknowledgement of {Body(message)}: {answer.Status}");
-        switch (answer)
+        Answer<bool> response = await ChangeAsync(message, isKeyed: _random.Next(2) == 0, (service, leases, key, aborted) =>
+            service.Queues.AckAsync(Name, leases, key, aborted)
+        );
+        _cluster.Tell("client", $"acknowledgement of {Body(message)}: {response.Status}");
+        switch (response)
         {
             case { Outcome: CallOutcome.Done }:
                 _checker.Acknowledged(delivery);
@@ -249,67 +244,62 @@ internal sealed class QueuePlay : IPlay
         LeasedMessage message,
         bool isKeyed,
         Func<Coordination, IReadOnlyList<string>, KeyedRequest?, CancellationToken, Task<IReadOnlyList<string>>> change
-    ) =>
-        AskAsync(isKeyed, async (service, key, aborted) =>
-            (await change(service, [message.LeaseId], key, aborted).ConfigureAwait(false)).Count == 0
-        );
+    ) => AskAsync(isKeyed, async (service, key, aborted) => (await change(service, [message.LeaseId], key, aborted)).Count == 0);
 
-    /// <summary>Sends a command; under a key again through the other instances until it is settled.</summary>
+    /// <summary>Sends a command. With an idempotency key, it is retried at other instances until its outcome is known.</summary>
     private async Task<Answer<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
     {
         string? key = isKeyed ? NewKey() : null;
         int instance = _random.Next(_cluster.Instances.Length);
         long sentAt = _checker.Now;
-        Answer<bool> answer = await SendAsync(repeats: false).ConfigureAwait(false);
-        bool wasOpen = answer.IsOpen;
-        while (isKeyed && answer.NeedsRepetition)
+        Answer<bool> response = await SendAsync(repeats: false);
+        bool wasOpen = response.IsOpen;
+        while (isKeyed && response.NeedsRepetition)
         {
             if (_checker.Now - sentAt > (_cluster.Retention / 2).Ticks)
             {
-                // What was never open has not been done.
-                return wasOpen ? default : answer;
+                // Give up. The last rejection is final only if no attempt had an unknown outcome.
+                return wasOpen ? default : response;
             }
 
-            await PauseAsync(10, 200).ConfigureAwait(false);
-            answer = await SendAsync(repeats: true).ConfigureAwait(false);
-            wasOpen |= answer.IsOpen;
+            await PauseAsync(10, 200);
+            response = await SendAsync(repeats: true);
+            wasOpen |= response.IsOpen;
         }
 
-        return answer;
+        return response;
 
         Task<Answer<bool>> SendAsync(bool repeats) =>
             _cluster.Caller.AskAsync(
                 instance++,
                 async (service, aborted) =>
-                    await call(service, key is null ? null : Caller.Key("queue", key), aborted).ConfigureAwait(false)
+                    await call(service, key is null ? null : Caller.Key("queue", key), aborted)
                         ? new Answer<bool>(Answer<bool>.Ok, true)
                         : new Answer<bool>(Answer<bool>.Ended),
                 repeats: repeats
             );
     }
 
-    /// <returns>Messages that are not acknowledged; null if nobody could tell.</returns>
+    /// <returns>The number of unacknowledged messages, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
-        Answer<long?> answer = await _cluster
-            .Caller.AskAsync(
-                _random.Next(_cluster.Instances.Length),
-                async (service, aborted) =>
-                    new Answer<long?>(
-                        Answer<long?>.Ok,
-                        await service.Queues.GetAsync(Name, aborted).ConfigureAwait(false) is { } state
-                            ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
-                            : 0
-                    ),
-                repeats: true
-            )
-            .ConfigureAwait(false);
-        return answer.Value;
+        Answer<long?> response = await _cluster.Caller.AskAsync(
+            _random.Next(_cluster.Instances.Length),
+            async (service, aborted) =>
+                new Answer<long?>(
+                    Answer<long?>.Ok,
+                    await service.Queues.GetAsync(Name, aborted) is { } state
+                        ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
+                        : 0
+                ),
+            repeats: true
+        );
+        return response.Value;
     }
 
     private string NewKey() => string.Create(CultureInfo.InvariantCulture, $"queue-{++_keys}");
 
-    /// <summary>What a careful client counts on: clocks may be wrong.</summary>
+    /// <summary>The part of a lease that a client can rely on despite clock drift.</summary>
     private TimeSpan Certain(TimeSpan lease) => lease * (1 - _cluster.Drift);
 
     private static string Body(LeasedMessage message) => Encoding.ASCII.GetString(message.Body.Span);

@@ -1,22 +1,26 @@
 using System.Globalization;
-using LockService.Recipes;
+using LockService.Recipes.RateLimits;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>Callers who take from a few rate limits, from one or from several at once, with and without waiting; some hang up. Now and then one removes a limit.</summary>
+/// <summary>
+/// The rate limit workload. Clients take from one or several limits, with or without waiting, and sometimes disconnect or remove a limit.
+/// </summary>
 internal sealed class RateLimitPlay : IPlay
 {
-    /// <summary>What an answer takes from the grant to the client while nothing is broken.</summary>
+    /// <summary>The maximum time from a grant to its response, without faults.</summary>
     private static readonly TimeSpan s_calm = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>What it takes until all who wait have heard of a removal, while nothing is broken. Until then some are granted late what they had before it.</summary>
+    /// <summary>
+    /// The time for all waiters to learn of a removal, without faults. Until then they may still use reservations from before it.
+    /// </summary>
     private static readonly TimeSpan s_news = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>By how much instances' readings of the shared time may differ after faults, and a little more.</summary>
-    private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(1.6);
+    /// <summary>How early a grant may be after faults: the shared clock ignores errors of up to 100 ms per instance.</summary>
+    private static readonly TimeSpan s_apart = TimeSpan.FromMilliseconds(300);
 
     private readonly Cluster _cluster;
     private readonly Random _random;
@@ -25,7 +29,7 @@ internal sealed class RateLimitPlay : IPlay
     private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed, long Cost, bool IsVague)> _grants = [];
     private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed)> _removals = [];
 
-    /// <summary>Whether most callers wait, and many of them leave before it is their turn, in front of others.</summary>
+    /// <summary>Whether most clients wait, and many disconnect while others are queued behind them.</summary>
     private readonly bool _isCrowded;
 
     internal RateLimitPlay(Cluster cluster)
@@ -74,7 +78,9 @@ internal sealed class RateLimitPlay : IPlay
             faults.Count == 0 && _cluster.Drift == 0 ? s_calm : s_apart
         );
 
-    /// <summary>A removal forgets what was granted before it, at some moment between its request and its answer.</summary>
+    /// <summary>
+    /// Returns the intervals between removals. A removal resets the limit at an unknown moment between its request and its response.
+    /// </summary>
     private IEnumerable<(TimeSpan From, TimeSpan To)> BetweenRemovals(string limit)
     {
         TimeSpan from = TimeSpan.Zero;
@@ -100,54 +106,46 @@ internal sealed class RateLimitPlay : IPlay
             (string Name, TakeOptions Options)[] wanted = [.. Wanted().Select(limit => (limit.Name, OptionsOf(limit.Terms, wait)))];
             bool isKeyed = _random.Next(4) == 0;
             TimeSpan invoked = _client.Now;
-            Answer<bool> answer = await _client
-                .AskAsync(
-                    isKeyed,
-                    async (service, key, aborted) =>
-                    {
-                        IReadOnlyList<TakeResult> results =
-                            wanted.Length > 1
-                                ? await service.RateLimits.TakeAllAsync(wanted, key, aborted).ConfigureAwait(false)
-                                :
-                                [
-                                    await service
-                                        .RateLimits.TakeAsync(wanted[0].Name, wanted[0].Options, key, aborted)
-                                        .ConfigureAwait(false),
-                                ];
-                        return new Answer<bool>(results.All(result => result.IsAllowed) ? Answer<bool>.Ok : Answer<bool>.TooMany);
-                    },
-                    wait,
-                    patience.Token
-                )
-                .ConfigureAwait(false);
+            Answer<bool> response = await _client.AskAsync(
+                isKeyed,
+                async (service, key, aborted) =>
+                {
+                    IReadOnlyList<TakeResult> results =
+                        wanted.Length > 1
+                            ? await service.RateLimits.TakeAllAsync(wanted, key, aborted)
+                            : [await service.RateLimits.TakeAsync(wanted[0].Name, wanted[0].Options, key, aborted)];
+                    return new Answer<bool>(results.All(result => result.IsAllowed) ? Answer<bool>.Ok : Answer<bool>.TooMany);
+                },
+                wait,
+                patience.Token
+            );
             foreach ((string name, TakeOptions options) in wanted)
             {
-                _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {answer.Status}");
-                if (answer.Outcome == CallOutcome.Done)
+                _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {response.Status}");
+                if (response.Outcome == CallOutcome.Done)
                 {
-                    // Who waits for several limits has it from one before it has it from another, and who repeats a request was granted it before he heard.
+                    // The grant time is uncertain for a multi-limit request, whose limits become available at different times, and for a
+                    // retry, whose grant may stem from an earlier attempt.
                     _grants.Add((name, invoked, _client.Now, options.Cost, IsVague: wanted.Length > 1 || isKeyed));
                 }
             }
 
-            await (_random.Next(30) == 0 ? RemoveAsync(wanted[0].Name) : _client.PauseAsync(0, 100)).ConfigureAwait(false);
+            await (_random.Next(30) == 0 ? RemoveAsync(wanted[0].Name) : _client.PauseAsync(0, 100));
         }
     }
 
     private async Task RemoveAsync(string name)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> answer = await _client
-            .AskAsync(isKeyed: false, async (service, key, aborted) =>
-                new Answer<bool>(Answer<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted).ConfigureAwait(false))
-            )
-            .ConfigureAwait(false);
-        if (answer.Outcome != CallOutcome.Refused)
+        Answer<bool> response = await _client.AskAsync(isKeyed: false, async (service, key, aborted) =>
+            new Answer<bool>(Answer<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted))
+        );
+        if (response.Outcome != CallOutcome.Rejected)
         {
-            _removals.Add((name, invoked, answer.Outcome == CallOutcome.Done ? _client.Now : TimeSpan.MaxValue - s_news));
+            _removals.Add((name, invoked, response.Outcome == CallOutcome.Done ? _client.Now : TimeSpan.MaxValue - s_news));
         }
 
-        _cluster.Tell("client", $"remove {name}: {answer.Status}");
+        _cluster.Tell("client", $"remove {name}: {response.Status}");
     }
 
     private IEnumerable<(string Name, RateLimitTerms Terms)> Wanted()

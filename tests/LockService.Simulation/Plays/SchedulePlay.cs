@@ -1,5 +1,7 @@
 using System.Globalization;
 using LockService.Recipes;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Schedules;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,7 +9,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Schedules that put messages into a queue each, and callers who set them again and look at them. Nobody takes the messages, so that all of them can be counted in the end.
+/// The schedule workload. Each schedule fills its own queue while clients re-put and read it. Nothing consumes the messages, so that they
+/// can all be checked at the end.
 /// </summary>
 internal sealed class SchedulePlay : IPlay
 {
@@ -34,15 +37,11 @@ internal sealed class SchedulePlay : IPlay
     {
         foreach ((string name, (ScheduleSettings settings, DateTimeOffset first)) in _set)
         {
-            ScheduleState state = await ReadAsync(
-                    async (service, aborted) => await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false)
-                )
-                .ConfigureAwait(false);
+            ScheduleState state = await ReadAsync(async (service, aborted) => await service.Schedules.GetAsync(name, aborted));
             DateTimeOffset readAt = _cluster.Outside.Clock.GetUtcNow();
             Page<SeenMessage>? messages = state.LastMessageId is null
                 ? null
-                : await ReadAsync((service, aborted) => service.Queues.Messages.ListAsync(name, MessageState.Ready, "", 1_000, aborted))
-                    .ConfigureAwait(false);
+                : await ReadAsync((service, aborted) => service.Queues.Messages.ListAsync(name, MessageState.Ready, "", 1_000, aborted));
             int count = messages?.Items.ToList().FindIndex(message => message.MessageId == state.LastMessageId) + 1 ?? 0;
             _histories.Add(
                 new ScheduleHistory(
@@ -50,7 +49,7 @@ internal sealed class SchedulePlay : IPlay
                     settings.Times.Interval!.Value,
                     settings.SkipsMissed,
                     [.. messages?.Items.Take(count).Select(message => message.EnqueuedAt) ?? []],
-                    state.NextAt,
+                    state.NextAt!.Value,
                     readAt
                 )
             );
@@ -68,53 +67,46 @@ internal sealed class SchedulePlay : IPlay
             new ScheduleTimes { Interval = _client.Between(500, 6_000) },
             SkipsMissed: _random.Next(3) == 0
         );
-        Answer<ScheduleState> set = await SetAsync(name, settings).ConfigureAwait(false);
+        Answer<ScheduleState> set = await SetAsync(name, settings);
         if (set.Value is null)
         {
-            // Nobody knows when it began.
+            // Without a response the first due time is unknown, so this schedule cannot be checked.
             return;
         }
 
-        _set.Add(name, (settings, set.Value.NextAt));
+        _set.Add(name, (settings, set.Value.NextAt!.Value));
         for (int i = 0; i < turns; i++)
         {
-            await _client.PauseAsync(0, 2_000).ConfigureAwait(false);
+            await _client.PauseAsync(0, 2_000);
             _ =
                 _random.Next(4) == 0
-                    ? await SetAsync(name, settings).ConfigureAwait(false)
-                    : await _client
-                        .AskAsync(isKeyed: false, async (service, _, aborted) =>
-                            new Answer<ScheduleState>(
-                                Answer<bool>.Ok,
-                                await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false)
-                            )
-                        )
-                        .ConfigureAwait(false);
+                    ? await SetAsync(name, settings)
+                    : await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+                        new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.GetAsync(name, aborted))
+                    );
         }
     }
 
     private Task<Answer<ScheduleState>> SetAsync(string name, ScheduleSettings settings) =>
         _client.AskAsync(isKeyed: true, async (service, key, aborted) =>
-            new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.SetAsync(name, settings, key, aborted).ConfigureAwait(false))
+            new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.SetAsync(name, settings, _ => { }, key, aborted))
         );
 
-    /// <summary>Reads what must be there, until somebody answers.</summary>
+    /// <summary>Retries a read until it returns a value.</summary>
     private async Task<T> ReadAsync<T>(Func<Coordination, CancellationToken, Task<T?>> read)
         where T : class
     {
         while (true)
         {
-            Answer<T> answer = await _client
-                .AskAsync(isKeyed: false, async (service, _, aborted) =>
-                    new Answer<T>(Answer<bool>.Ok, await read(service, aborted).ConfigureAwait(false))
-                )
-                .ConfigureAwait(false);
+            Answer<T> answer = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
+                new Answer<T>(Answer<bool>.Ok, await read(service, aborted))
+            );
             if (answer.Value is { } value)
             {
                 return value;
             }
 
-            await _client.PauseAsync(100, 500).ConfigureAwait(false);
+            await _client.PauseAsync(100, 500);
         }
     }
 }

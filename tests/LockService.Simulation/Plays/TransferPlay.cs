@@ -1,5 +1,6 @@
 using System.Globalization;
-using LockService.Recipes;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Faults;
 using LockService.Testing.Histories;
@@ -7,8 +8,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Transactions that move amounts between accounts, each with one more for a counter of transfers. Others read all accounts, alone or while they count,
-/// and some count without a transaction.
+/// The transfer workload. Transactions move amounts between accounts and increment a sequence counter. Other clients read all accounts in a
+/// transaction, or increment the counter without one.
 /// </summary>
 internal sealed class TransferPlay : IPlay
 {
@@ -42,10 +43,10 @@ internal sealed class TransferPlay : IPlay
             new TransactionOperation.SetCounter(Counter, 0),
             .. _accounts.Select(account => new TransactionOperation.SetCounter(account, Beginning)),
         ];
-        _hasBegun = (await RunAsync([], begin, isKeyed: true).ConfigureAwait(false)).Outcome == CallOutcome.Done;
+        _hasBegun = (await RunAsync([], begin, isKeyed: true)).Outcome == CallOutcome.Done;
         if (_hasBegun)
         {
-            await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 10)).Select(_ => WorkAsync(_random.Next(5, 40)))).ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 10)).Select(_ => WorkAsync(_random.Next(5, 40))));
         }
     }
 
@@ -53,12 +54,10 @@ internal sealed class TransferPlay : IPlay
     {
         if (_hasBegun)
         {
-            _last[Counter] = await _client
-                .KnowAsync(
-                    async (service, aborted) => (await service.Counters.GetAsync(Counter, aborted).ConfigureAwait(false))?.Value ?? -1
-                )
-                .ConfigureAwait(false);
-            await ReadAsync().ConfigureAwait(false);
+            _last[Counter] = await _client.KnowAsync(
+                async (service, aborted) => (await service.Counters.GetAsync(Counter, aborted))?.Value ?? -1
+            );
+            await ReadAsync();
         }
     }
 
@@ -72,21 +71,20 @@ internal sealed class TransferPlay : IPlay
             switch (_random.Next(10))
             {
                 case < 3:
-                    await ReadAsync().ConfigureAwait(false);
+                    await ReadAsync();
                     break;
                 case 3:
-                    await ChangeAsync([], [], [.. _accounts.Select(account => new TransactionOperation.Read(ReadKind.Counter, account))])
-                        .ConfigureAwait(false);
+                    await ChangeAsync([], [], [.. _accounts.Select(account => new TransactionOperation.Read(ReadKind.Counter, account))]);
                     break;
                 case 4:
-                    await CountAsync().ConfigureAwait(false);
+                    await CountAsync();
                     break;
                 default:
-                    await TransferAsync().ConfigureAwait(false);
+                    await TransferAsync();
                     break;
             }
 
-            await _client.PauseAsync(0, 80).ConfigureAwait(false);
+            await _client.PauseAsync(0, 80);
         }
     }
 
@@ -107,22 +105,21 @@ internal sealed class TransferPlay : IPlay
         );
     }
 
-    /// <summary>Does something, and counts it in the same transaction.</summary>
+    /// <summary>Runs the operations in a transaction that also increments the sequence counter.</summary>
     private async Task ChangeAsync(TransactionCondition[] conditions, Dictionary<string, long> changes, TransactionOperation[] operations)
     {
         TimeSpan invoked = _history.Now;
         Answer<TransactionAnswer> answer = await RunAsync(
-                conditions,
-                [.. operations, new TransactionOperation.Increment(Counter, new IncrementOptions())],
-                isKeyed: _random.Next(2) == 0
-            )
-            .ConfigureAwait(false);
-        bool isRefused = answer.Outcome == CallOutcome.Refused || answer.Value is TransactionAnswer.Done { Succeeded: false };
+            conditions,
+            [.. operations, new TransactionOperation.Increment(Counter, new IncrementOptions())],
+            isKeyed: _random.Next(2) == 0
+        );
+        bool isRefused = answer.Outcome == CallOutcome.Rejected || answer.Value is TransactionAnswer.Done { Succeeded: false };
         IReadOnlyList<OperationResult> results = answer.Value is TransactionAnswer.Done { Succeeded: true } done ? done.Results : [];
         Record(
             invoked,
             isRead: false,
-            isRefused ? CallOutcome.Refused : answer.Outcome,
+            isRefused ? CallOutcome.Rejected : answer.Outcome,
             [.. results.TakeLast(1).Select(result => result.Value!.Value)]
         );
         if (results.Count > 0)
@@ -131,19 +128,15 @@ internal sealed class TransferPlay : IPlay
         }
     }
 
-    /// <summary>Counts as a caller does who knows nothing of transactions.</summary>
+    /// <summary>Increments the sequence counter outside a transaction.</summary>
     private async Task CountAsync()
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _client
-            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-            {
-                IncrementResult result = await service
-                    .Counters.IncrementAsync(Counter, new IncrementOptions { Key = key }, aborted)
-                    .ConfigureAwait(false);
-                return new Answer<long>(Answer<long>.Ok, result.Value);
-            })
-            .ConfigureAwait(false);
+        Answer<long> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+        {
+            IncrementResult result = await service.Counters.IncrementAsync(Counter, new IncrementOptions { Key = key }, aborted);
+            return new Answer<long>(Answer<long>.Ok, result.Value);
+        });
         Record(invoked, isRead: false, answer.Outcome, answer.Outcome == CallOutcome.Done ? [answer.Value] : []);
         if (answer.Outcome == CallOutcome.Done)
         {
@@ -155,7 +148,7 @@ internal sealed class TransferPlay : IPlay
     {
         TransactionOperation[] reads = [.. _accounts.Append(Counter).Select(name => new TransactionOperation.Read(ReadKind.Counter, name))];
         TimeSpan invoked = _history.Now;
-        Answer<TransactionAnswer> answer = await RunAsync([], reads, isKeyed: false).ConfigureAwait(false);
+        Answer<TransactionAnswer> answer = await RunAsync([], reads, isKeyed: false);
         if (answer.Value is TransactionAnswer.Done { Results: var results })
         {
             Record(invoked, isRead: true, CallOutcome.Done, [results[^1].Value ?? -1]);
@@ -169,7 +162,7 @@ internal sealed class TransferPlay : IPlay
         bool isKeyed
     ) => _client.AskAsync(isKeyed, async (service, key, aborted) =>
         {
-            TransactionAnswer answer = await service.Transactions.RunAsync(conditions, operations, [], key, aborted).ConfigureAwait(false);
+            TransactionAnswer answer = await service.Transactions.RunAsync(conditions, operations, [], key, aborted);
             return new Answer<TransactionAnswer>(answer is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Held, answer);
         });
 

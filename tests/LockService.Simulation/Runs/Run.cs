@@ -4,11 +4,11 @@ using LockService.Testing;
 
 namespace LockService.Simulation.Runs;
 
-/// <summary>A run: a worker for each processor, and the report of what they found.</summary>
+/// <summary>Runs the simulation in one worker process per processor, and prints the combined result.</summary>
 internal static class Run
 {
-    /// <summary>Runs.</summary>
-    /// <returns>The exit code: 0 if nothing was wrong.</returns>
+    /// <summary>Starts the workers and waits for them.</summary>
+    /// <returns>The exit code: 0 if there was no violation.</returns>
     internal static async Task<int> StartAsync(RunOptions options)
     {
         long start = TimeProvider.System.GetTimestamp();
@@ -18,7 +18,7 @@ internal static class Run
         Console.WriteLine(
             journal is null
                 ? $"Simulation of {options.Operations} operations from seed {options.First}"
-                : $"Everything that happens is written to {journal}"
+                : $"Writing the journal to {journal}"
         );
         Sums?[] sums = await Task.WhenAll(
             Enumerable
@@ -56,7 +56,7 @@ internal static class Run
         return file;
     }
 
-    /// <returns>Null if the worker died.</returns>
+    /// <returns>The worker's totals, or null if it crashed.</returns>
     private static async Task<Sums?> WorkAsync(string[] arguments)
     {
         using Process process = Process.Start(WorkerProcess.With(arguments))!;

@@ -3,36 +3,36 @@ using LockService.Simulation.Plays;
 
 namespace LockService.Simulation.Runs;
 
-/// <summary>What a run is to do.</summary>
+/// <summary>The simulation's command-line options.</summary>
 internal sealed record RunOptions
 {
     internal const string Usage = """
-        LockService.Simulation [--operations N] [--first S]   histories with the seeds S, S+1, ... until clients have made N requests,
-                               [--until violation]            or until something is wrong
-        LockService.Simulation --seed S [--journal FILE]      the history of one seed, with everything that happens in it
-        Both take [--play KIND], and clients do only that: locks, multiLocks, elections, semaphores, groups, barriers, counters, queues, configuration,
+        LockService.Simulation [--operations N] [--first S]   run histories with the seeds S, S+1, ... until clients have made N requests,
+                               [--until violation]            or until the first violation
+        LockService.Simulation --seed S [--journal FILE]      replay one seed and write its journal
+        Both accept [--play KIND] to run only one workload: locks, multiLocks, elections, semaphores, groups, barriers, counters, queues, configuration,
                                rateLimits, once, schedules, transfers or results
         """;
 
-    /// <summary>How many requests clients make together. Default 1,000,000, range 1 to 10^12.</summary>
+    /// <summary>The total number of client requests to simulate. Default 1,000,000.</summary>
     internal long Operations { get; init; } = 1_000_000;
 
-    /// <summary>The first seed; a new one unless given.</summary>
+    /// <summary>The first seed. Default: random.</summary>
     internal int First { get; init; } = Random.Shared.Next(1, int.MaxValue / 2);
 
-    /// <summary>Whether to end as soon as something is wrong. Default: no.</summary>
+    /// <summary>Whether to stop at the first violation. Default: false.</summary>
     internal bool UntilViolation { get; init; }
 
-    /// <summary>The seed of the only history; null for many histories.</summary>
+    /// <summary>The seed of a single history to replay, or null to run many.</summary>
     internal int? Seed { get; init; }
 
-    /// <summary>What clients do; null for anything.</summary>
+    /// <summary>The only workload to run, or null for a random choice.</summary>
     internal PlayKind? Play { get; init; }
 
-    /// <summary>Where to write everything that happens in the only history.</summary>
+    /// <summary>The journal file for the single history.</summary>
     internal string? Journal { get; init; }
 
-    /// <exception cref="ArgumentException">They are not as in <see cref="Usage"/>.</exception>
+    /// <exception cref="ArgumentException">The arguments do not match <see cref="Usage"/>.</exception>
     internal static RunOptions Parse(IReadOnlyList<string> arguments)
     {
         var options = new RunOptions();
@@ -48,7 +48,7 @@ internal sealed record RunOptions
                 "--play" when Enum.TryParse(value, ignoreCase: true, out PlayKind play) => options with { Play = play },
                 "--until" when value == "violation" => options with { UntilViolation = true },
                 "--journal" => options with { Journal = Path.GetFullPath(value) },
-                _ => throw new ArgumentException($"There is no {arguments[i]}.\n{Usage}"),
+                _ => throw new ArgumentException($"Unknown option or invalid value: {arguments[i]}.\n{Usage}"),
             };
         }
 

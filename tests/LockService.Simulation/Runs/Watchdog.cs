@@ -1,12 +1,12 @@
 namespace LockService.Simulation.Runs;
 
 /// <summary>
-/// Ends the process when a history stands still because code loops without time passing. It has a thread of its own, since the only
-/// one for histories is in that loop.
+/// Exits the process if a history hangs in a loop that never yields to virtual time. It needs its own thread, because that loop occupies
+/// the only thread-pool thread.
 /// </summary>
 internal sealed class Watchdog
 {
-    /// <summary>A history takes a tenth of a second, and more on a machine that is busy with others.</summary>
+    /// <summary>A history normally takes about 0.1 s. The rest is slack for a busy machine.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
 
     private readonly object _gate = new();
@@ -14,7 +14,7 @@ internal sealed class Watchdog
 
     internal Watchdog() => new Thread(Watch) { IsBackground = true, Name = "watchdog" }.Start();
 
-    /// <summary>The next history begins.</summary>
+    /// <summary>Restarts the timeout for the next history.</summary>
     internal void Begin(int seed)
     {
         lock (_gate)
@@ -30,7 +30,7 @@ internal sealed class Watchdog
         {
             while (Monitor.Wait(_gate, s_patience)) { }
 
-            Console.WriteLine($"seed {_seed}: something loops, and no time passes.");
+            Console.WriteLine($"seed {_seed}: endless loop without virtual time passing.");
             Environment.Exit(1);
         }
     }

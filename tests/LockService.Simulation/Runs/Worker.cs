@@ -5,19 +5,19 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Runs;
 
 /// <summary>
-/// Plays histories, one after the other, in a process that has one thread for them. What it prints is read by <see cref="Run"/>: violations, and last
-/// the sums.
+/// Runs histories one after another in a single-threaded worker process. It prints violations and then its totals, which <see cref="Run"/>
+/// parses.
 /// </summary>
 internal static class Worker
 {
     internal const string Argument = "--worker";
 
     /// <param name="first">The first seed.</param>
-    /// <param name="step">How far it is to the next one.</param>
-    /// <param name="operations">After how many operations to end.</param>
-    /// <param name="untilViolation">Whether to end as soon as something is wrong.</param>
-    /// <param name="play">What clients do; null for anything.</param>
-    /// <param name="journal">Where to write everything that happens; empty for nowhere.</param>
+    /// <param name="step">The increment between seeds.</param>
+    /// <param name="operations">The number of operations after which to stop.</param>
+    /// <param name="untilViolation">Whether to stop at the first violation.</param>
+    /// <param name="play">The only workload to run, or null for a random choice.</param>
+    /// <param name="journal">The journal file, or empty for none.</param>
     internal static string[] ArgumentsFor(int first, int step, long operations, bool untilViolation, PlayKind? play, string journal) =>
         [
             Argument,
@@ -43,7 +43,7 @@ internal static class Worker
         {
             watchdog.Begin(seed);
             var history = new History(seed, play, journal);
-            string[] found = await PlayAsync(history).ConfigureAwait(false);
+            string[] found = await PlayAsync(history);
             foreach (string line in found)
             {
                 Console.WriteLine($"seed {seed}: {line}");
@@ -62,17 +62,17 @@ internal static class Worker
     {
         try
         {
-            IReadOnlyList<CheckReport> reports = await history.RunAsync().ConfigureAwait(false);
+            IReadOnlyList<CheckReport> reports = await history.RunAsync();
             return [.. from report in reports from violation in report.Violations.Take(5) select $"{report.Checker}: {violation}"];
         }
         catch (Exception e)
         {
-            return [$"the history broke off: {e}"];
+            return [$"the history threw an exception: {e}"];
         }
     }
 }
 
-/// <summary>What was played.</summary>
+/// <summary>The totals over a number of histories.</summary>
 internal sealed record Sums(long Histories, long Violated, long Operations, long Faults, TimeSpan Time)
 {
     private const string Mark = "sums";
@@ -86,7 +86,7 @@ internal sealed record Sums(long Histories, long Violated, long Operations, long
             one.Time + other.Time
         );
 
-    /// <returns>Null if it is another line.</returns>
+    /// <returns>Null if the line does not contain totals.</returns>
     internal static Sums? Parse(string line) =>
         line.Split(' ') is [Mark, .. var numbers]
         && Array.ConvertAll(numbers, long.Parse) is [var histories, var violated, var operations, var faults, var ticks]

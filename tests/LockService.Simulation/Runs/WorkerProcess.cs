@@ -2,21 +2,21 @@ using System.Diagnostics;
 
 namespace LockService.Simulation.Runs;
 
-/// <summary>A process of this program that has one thread for all that happens in virtual time.</summary>
+/// <summary>Starts this program with a single thread-pool thread, which <see cref="Machines.Agenda"/> needs to be deterministic.</summary>
 internal static class WorkerProcess
 {
-    /// <summary>How to start it. What it prints can be read.</summary>
+    /// <summary>Returns the start settings for a worker, with its standard output redirected.</summary>
     internal static ProcessStartInfo With(params IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo("dotnet", [typeof(WorkerProcess).Assembly.Location, .. arguments])
         {
             RedirectStandardOutput = true,
         };
-        // One thread is all that may run histories; the runtime makes no more where it sees one processor.
+        // With one processor, the runtime starts only one thread-pool thread.
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
-        // Histories leave nothing behind: few collections of much garbage cost least. 64 MiB, in hexadecimal.
+        // Nearly all allocations die with their history, so a large generation 0 is cheapest. 64 MiB, in hexadecimal.
         start.Environment["DOTNET_GCgen0size"] = "4000000";
-        // For a run of a minute or two, what the compiler does is a large part.
+        // Reduce JIT overhead, which is a large part of a run of a minute or two.
         start.Environment["DOTNET_TieredPGO"] = "0";
         start.Environment["DOTNET_TC_CallCountingDelayMs"] = "0";
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0";

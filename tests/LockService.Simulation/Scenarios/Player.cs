@@ -5,25 +5,25 @@ using LockService.Testing;
 
 namespace LockService.Simulation.Scenarios;
 
-/// <summary>Plays what <see cref="Scenario"/> asks for, in the process that has one thread for it.</summary>
+/// <summary>Executes the tests that <see cref="Scenario"/> sends, inside the single-threaded worker process.</summary>
 internal static class Player
 {
     internal const string Argument = "--play";
 
-    /// <summary>Reads scripts, one in a line, and answers each with why it failed: an empty text if it did not.</summary>
-    /// <param name="path">The assembly with the tests.</param>
+    /// <summary>Reads one <see cref="Script"/> per line, runs it, and prints its failure message, which is empty if it passed.</summary>
+    /// <param name="path">The path of the test assembly.</param>
     internal static async Task<int> RunAsync(string path)
     {
         Assembly tests = Assembly.LoadFrom(path);
-        // From here on everything happens on the only thread of the pool.
+        // Move to the only thread-pool thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (Console.ReadLine() is { } line)
         {
             Script script = JsonSerializer.Deserialize<Script>(line)!;
-            string failure = await PlayAsync(script.In(tests), null).ConfigureAwait(false);
+            string failure = await PlayAsync(script.In(tests), null);
             if (failure.Length > 0)
             {
-                failure += $"\nAll that happens in it is written to {await RepeatAsync(script, tests).ConfigureAwait(false)}";
+                failure += $"\nThe journal is in {await RepeatAsync(script, tests)}";
             }
 
             Console.WriteLine(JsonSerializer.Serialize(failure));
@@ -38,7 +38,7 @@ internal static class Player
         Eventually.Clock = site.Clock;
         try
         {
-            await site.PlayAsync(play).ConfigureAwait(false);
+            await site.PlayAsync(play);
             return "";
         }
         catch (Exception e)
@@ -47,13 +47,15 @@ internal static class Player
         }
     }
 
-    /// <summary>The same happens again, so that it need not be written down the first time.</summary>
+    /// <summary>
+    /// Reruns a failed test with the journal enabled. Runs are deterministic, so passing tests need not pay for a journal.
+    /// </summary>
     private static async Task<string> RepeatAsync(Script script, Assembly tests)
     {
         string file = Repository.File($"artifacts/test-results/{script.Test}.txt");
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         using var journal = new StreamWriter(file);
-        await journal.WriteLineAsync(await PlayAsync(script.In(tests), journal).ConfigureAwait(false)).ConfigureAwait(false);
+        await journal.WriteLineAsync(await PlayAsync(script.In(tests), journal));
         return file;
     }
 }

@@ -6,24 +6,24 @@ using Xunit.Sdk;
 
 namespace LockService.Simulation.Scenarios;
 
-/// <summary>
-/// Plays tests in virtual time: an hour passes in a moment, and no machine is too slow. That needs a process whose thread pool has one thread, which a
-/// test's own process cannot do with. So one more process plays all of them, one after the other.
-/// </summary>
+/// <summary>Runs a test in virtual time, where an hour passes instantly and the machine's speed does not matter.</summary>
+/// <remarks>
+/// Virtual time needs a thread pool with exactly one thread, which xUnit cannot run in. So all scenarios are sent to one shared worker
+/// process, which executes them one at a time.
+/// </remarks>
 internal static class Scenario
 {
-    /// <summary>Most plays take some milliseconds. What takes longer than this loops while no time passes.</summary>
+    /// <summary>Most scenarios take milliseconds. A scenario that exceeds this is in an endless loop.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     private static readonly SemaphoreSlim s_turn = new(1);
     private static Process? s_player;
 
-    /// <summary>Plays a test.</summary>
+    /// <summary>Runs a test body in the worker process.</summary>
     /// <param name="play">
-    /// The other process calls it, with copies of the local variables that it uses. So these must be values that JSON can carry, such as the parameters
-    /// of a theory.
+    /// The test body, as a lambda. Its captured variables are copied as JSON, so they must be serializable, like a theory's parameters.
     /// </param>
-    /// <exception cref="XunitException">The test has failed.</exception>
+    /// <exception cref="XunitException">The test failed.</exception>
     internal static async Task PlayAsync(Func<VirtualSite, Task> play)
     {
         string script = JsonSerializer.Serialize(Script.Of(play));
@@ -36,7 +36,7 @@ internal static class Scenario
             answer = await s_player.StandardOutput.ReadLineAsync().WaitAsync(s_patience, TimeProvider.System);
             if (answer is null)
             {
-                throw new XunitException("The process that plays tests has died.");
+                throw new XunitException("The scenario worker process has exited.");
             }
         }
         catch
@@ -56,7 +56,7 @@ internal static class Scenario
         }
     }
 
-    /// <summary>Ends when its input does: with this process.</summary>
+    /// <summary>Starts the worker. It exits when its standard input closes, which happens when this process exits.</summary>
     private static Process Start(Assembly tests)
     {
         ProcessStartInfo start = WorkerProcess.With(Player.Argument, tests.Location);

@@ -3,15 +3,15 @@ using System.Text.Json;
 
 namespace LockService.Simulation.Scenarios;
 
-/// <summary>A play that one process tells another one.</summary>
-/// <param name="Type">The class that the compiler made for the local variables that the play uses.</param>
-/// <param name="Method">The play's method there.</param>
-/// <param name="Variables">The local variables.</param>
+/// <summary>A test lambda, serialized so that the worker process can call it.</summary>
+/// <param name="Type">The compiler-generated closure class.</param>
+/// <param name="Method">The lambda's method in that class.</param>
+/// <param name="Variables">The captured variables.</param>
 internal sealed record Script(string Type, string Method, JsonElement Variables)
 {
     private static readonly JsonSerializerOptions s_fields = new() { IncludeFields = true };
 
-    /// <summary>The test that wrote the play: the compiler puts its name in angle brackets before its own.</summary>
+    /// <summary>The name of the enclosing test, which the compiler puts in angle brackets at the start of the lambda's name.</summary>
     internal string Test => Method[1..Method.IndexOf('>', StringComparison.Ordinal)];
 
     internal static Script Of(Func<VirtualSite, Task> play)
@@ -20,7 +20,7 @@ internal sealed record Script(string Type, string Method, JsonElement Variables)
         return new Script(type.FullName!, play.Method.Name, JsonSerializer.SerializeToElement(play.Target, type, s_fields));
     }
 
-    /// <summary>The same play.</summary>
+    /// <summary>Recreates the lambda from the given test assembly.</summary>
     internal Func<VirtualSite, Task> In(Assembly tests)
     {
         Type type = tests.GetType(Type, throwOnError: true)!;

@@ -6,12 +6,12 @@ using LockService.Testing;
 namespace LockService.Simulation.Scenarios;
 
 /// <summary>
-/// The way from sessions to ZooKeeper, which fails when a test says so. It has the faults of a <see cref="ZooKeeperProxy"/>; those that last do so for a
-/// time that is known before.
+/// The simulated network between sessions and ZooKeeper in a scenario. It offers the same faults as <see cref="ZooKeeperProxy"/>, except
+/// that lasting faults take their duration as a parameter.
 /// </summary>
 internal sealed class VirtualNetwork(Agenda agenda)
 {
-    /// <summary>ZooKeeper has answered by then, and the answer is under way.</summary>
+    /// <summary>The delay after a request's arrival at which its reply is in transit.</summary>
     private static readonly TimeSpan s_answered = TimeSpan.FromMilliseconds(0.4);
 
     private readonly List<Connection> _connections = [];
@@ -19,23 +19,28 @@ internal sealed class VirtualNetwork(Agenda agenda)
     private (long Time, ProxyDirections Directions) _stalledUntil;
     private long _refusedUntil;
 
-    /// <summary>How long everything takes in each direction.</summary>
+    /// <summary>The one-way latency.</summary>
     internal TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(0.2);
 
-    /// <summary>Whether the fault that was to strike next has not struck yet.</summary>
+    /// <summary>The number of frames that have reached the server.</summary>
+    internal int Requests { get; private set; }
+
+    /// <summary>Whether a fault is armed and has not triggered yet.</summary>
     internal bool IsFaultWaiting => _next is not null;
 
-    /// <summary>Lets the next such request reach ZooKeeper, and cuts the connection before it is answered.</summary>
+    /// <summary>Delivers the next matching request, and breaks the connection before the reply.</summary>
     internal void DropNextReply(RequestKind kind) => _next = (kind, connection => connection.Break(loses: false));
 
-    /// <summary>Cuts the connection on which the next such request comes; the request reaches nobody.</summary>
+    /// <summary>Breaks the connection instead of delivering the next matching request.</summary>
     internal void CutBeforeForwarding(RequestKind kind) => _next = (kind, connection => connection.Break(loses: true));
 
-    /// <summary>Cuts the connection while the answer to the next such request is under way.</summary>
+    /// <summary>Breaks the connection while the reply to the next matching request is in transit.</summary>
     internal void ResetInMidReply(RequestKind kind) =>
         _next = (kind, connection => agenda.After(s_answered, () => connection.Break(loses: false)));
 
-    /// <summary>One of the three faults by its name.</summary>
+    /// <summary>
+    /// Arms <see cref="DropNextReply"/>, <see cref="CutBeforeForwarding"/> or <see cref="ResetInMidReply"/> by name, for use in theories.
+    /// </summary>
     internal void Strike(string fault, RequestKind kind)
     {
         Action<RequestKind> strike = fault switch
@@ -47,32 +52,32 @@ internal sealed class VirtualNetwork(Agenda agenda)
         strike(kind);
     }
 
-    /// <summary>Holds everything that comes back up for a time, from the moment at which the next such request arrives.</summary>
+    /// <summary>Delays all replies for the given time, starting when the next matching request arrives.</summary>
     internal void StallAtNext(RequestKind kind, TimeSpan time) => _next = (kind, _ => Stall(time, ProxyDirections.ToClient));
 
-    /// <summary>Cuts all connections.</summary>
+    /// <summary>Breaks all connections.</summary>
     internal void Cut()
     {
         _connections.ForEach(connection => connection.Break(loses: true));
         _connections.Clear();
     }
 
-    /// <summary>Lets no new connection come about for a time.</summary>
+    /// <summary>Rejects new connections for the given time.</summary>
     internal void Refuse(TimeSpan time) => _refusedUntil = agenda.Now + time.Ticks;
 
-    /// <summary>Lets nothing arrive for a time, on new connections neither. What was sent meanwhile arrives afterwards.</summary>
+    /// <summary>Delays all traffic for the given time, including on new connections. Nothing is lost.</summary>
     internal void Stall(TimeSpan time, ProxyDirections directions = ProxyDirections.Both)
     {
         _stalledUntil = (agenda.Now + time.Ticks, directions);
         _connections.ForEach(HoldUp);
     }
 
-    /// <summary>Makes a connection.</summary>
-    /// <param name="server">Where to.</param>
-    /// <param name="client">Where from.</param>
-    /// <param name="arrived">Takes frames, and null at the end of the connection.</param>
-    /// <param name="asked">Is told of all that reaches the server.</param>
-    /// <param name="answered">Is told of all that comes back.</param>
+    /// <summary>Opens a connection.</summary>
+    /// <param name="server">The server to connect to.</param>
+    /// <param name="client">The client's machine.</param>
+    /// <param name="arrived">Receives each frame for the client, and null when the connection closes.</param>
+    /// <param name="asked">Called for each frame that reaches the server.</param>
+    /// <param name="answered">Called for each frame that reaches the client.</param>
     internal Connection Connect(
         SimulatedServer server,
         Machine client,
@@ -86,8 +91,9 @@ internal sealed class VirtualNetwork(Agenda agenda)
         {
             Asked = frame =>
             {
+                Requests++;
                 asked(frame);
-                Perhaps(connection!, frame);
+                MaybeInject(connection!, frame);
             },
             Answering = answered,
         };
@@ -103,7 +109,7 @@ internal sealed class VirtualNetwork(Agenda agenda)
         return connection;
     }
 
-    private void Perhaps(Connection connection, byte[]? frame)
+    private void MaybeInject(Connection connection, byte[]? frame)
     {
         if (
             _next is { } next

@@ -1,4 +1,4 @@
-using LockService.Node;
+using LockService.EmbeddedStore;
 using LockService.Recipes;
 using LockService.Recipes.Store;
 using LockService.Simulation.Machines;
@@ -9,7 +9,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Simulation.Scenarios;
 
-/// <summary>A ZooKeeper and instances of the service in virtual time. Nothing goes wrong but what a test asks for.</summary>
+/// <summary>
+/// The environment of a scenario: a ZooKeeper server and instances of the service in virtual time. The only faults are the ones that the
+/// test injects.
+/// </summary>
 internal sealed class VirtualSite
 {
     private readonly Random _random = new(1);
@@ -20,38 +23,41 @@ internal sealed class VirtualSite
     private readonly List<SimulatedSession> _sessions = [];
     private readonly List<Coordination> _started = [];
 
-    /// <param name="journal">Where to tell what happens; null for nowhere.</param>
+    /// <param name="journal">Receives the journal, or null for none.</param>
     internal VirtualSite(TextWriter? journal)
     {
-        Chance.Repeatable = _random;
+        RandomSource.Seeded = _random;
         _agenda = new Agenda(_random) { Idle = () => _sessions.ForEach(session => session.Write()) };
         _journal = journal is null ? null : new Journal(_agenda, journal);
         _machine = new Machine(_agenda, _random);
-        _server = new SimulatedServer(_agenda, _random, new NodeOptions(), lag: null);
+        _server = new SimulatedServer(_agenda, _random, new EmbeddedStoreOptions(), lag: null);
         Observer = Open(new ZooKeeperOptions { Servers = ConnectString.Parse("observed"), Clock = Clock }, NewNetwork(), "observer");
     }
 
-    /// <summary>The time of all instances, and of tests.</summary>
+    /// <summary>The virtual clock of the test and all instances.</summary>
     internal TimeProvider Clock => _machine.Clock;
 
-    /// <summary>The time since the test began.</summary>
+    /// <summary>The virtual time since the test began.</summary>
     internal TimeSpan Now => new(_agenda.Now);
 
-    /// <summary>A session of its own, that sees the nodes as they are.</summary>
+    /// <summary>A separate ZooKeeper client, for inspecting znodes directly.</summary>
     internal ZooKeeperClient Observer { get; }
 
     private string NextName => $"instance {_started.Count}";
 
     private ILoggerFactory NextLogs => _journal?.LogsOf(NextName) ?? NullLoggerFactory.Instance;
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Makes ZooKeeper's wall clock jump, so that it is wrong by this much. Zero corrects it.</summary>
+    internal void SetZooKeeperClockError(TimeSpan error) => _server.Clock.WallClockError = error;
+
+    /// <summary>Waits in virtual time.</summary>
     internal Task PassAsync(TimeSpan time) => Task.Delay(time, Clock);
 
-    /// <summary>A network that a test can disturb.</summary>
+    /// <summary>Creates a network on which the test can inject faults.</summary>
     internal VirtualNetwork NewNetwork() => new(_agenda);
 
-    /// <summary>The service's default settings, for an instance that a test makes itself.</summary>
-    /// <param name="network">Its way to ZooKeeper. Default: one that is always in order.</param>
+    /// <summary>Returns the default settings, for a test that constructs an instance itself.</summary>
+    /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
     internal CoordinationOptions Options(VirtualNetwork? network = null)
     {
         string name = NextName;
@@ -59,9 +65,9 @@ internal sealed class VirtualSite
         return new CoordinationOptions { OpenSession = session => Open(session, network, name) };
     }
 
-    /// <summary>Starts an instance. It ends with the test.</summary>
-    /// <param name="change">Changes to the service's default settings.</param>
-    /// <param name="network">Its way to ZooKeeper. Default: one that is always in order.</param>
+    /// <summary>Starts an instance, which is disposed at the end of the test.</summary>
+    /// <param name="change">Modifies the default settings.</param>
+    /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
     internal Coordination Start(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
@@ -70,9 +76,9 @@ internal sealed class VirtualSite
         return instance;
     }
 
-    /// <summary>Starts instances that are far from ZooKeeper.</summary>
-    /// <param name="count">How many.</param>
-    /// <param name="latencyMs">How long everything takes in each direction.</param>
+    /// <summary>Starts instances with a high latency to ZooKeeper.</summary>
+    /// <param name="count">The number of instances.</param>
+    /// <param name="latencyMs">The one-way latency, in milliseconds.</param>
     internal Coordination[] StartDistant(int count, double latencyMs) =>
         [
             .. Enumerable
@@ -85,25 +91,25 @@ internal sealed class VirtualSite
                 }),
         ];
 
-    /// <summary>Starts an instance that serves callers and does nothing for the service as a whole. The test ends it.</summary>
-    /// <param name="change">Changes to the service's default settings.</param>
-    /// <param name="network">Its way to ZooKeeper. Default: one that is always in order.</param>
+    /// <summary>Starts an instance that serves requests but runs no background sweeps. The test must dispose of it.</summary>
+    /// <param name="change">Modifies the default settings.</param>
+    /// <param name="network">The instance's network to ZooKeeper. Default: a network without faults.</param>
     internal Coordination StartWithoutUpkeep(Func<CoordinationOptions, CoordinationOptions>? change = null, VirtualNetwork? network = null)
     {
         CoordinationOptions options = Options(network);
-        return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, keepsHouse: false);
+        return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, runsBackgroundTasks: false);
     }
 
     internal Task PlayAsync(Func<VirtualSite, Task> play) =>
         _agenda.RunAsync(async () =>
         {
-            await play(this).ConfigureAwait(false);
+            await play(this);
             foreach (Coordination instance in _started)
             {
-                await instance.DisposeAsync().ConfigureAwait(false);
+                await instance.DisposeAsync();
             }
 
-            await Observer.DisposeAsync().ConfigureAwait(false);
+            await Observer.DisposeAsync();
         });
 
     private ZooKeeperClient Open(ZooKeeperOptions options, VirtualNetwork network, string name) => new(options, valid =>

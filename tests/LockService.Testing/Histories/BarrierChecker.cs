@@ -1,9 +1,15 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>
-/// Barriers: a generation lets all of its participants through or none, and has as many as were wanted; all of them are told the same; nobody is in two
-/// generations; who comes when a generation has gone on is in a later one, with a higher number; and nobody is told that others are missing when all were there.
-/// </summary>
+/// <summary>Checks barrier histories. A generation is one group of participants that is released together.</summary>
+/// <remarks>
+/// The checked properties:
+/// <list type="bullet">
+/// <item>A generation has exactly the requested number of participants, and releases all of them or none.</item>
+/// <item>All its participants receive the same list, and no participant is in two generations.</item>
+/// <item>A participant that arrives after a generation was released joins one with a higher number.</item>
+/// <item>No participant is rejected for missing parties if all parties had arrived.</item>
+/// </list>
+/// </remarks>
 public static class BarrierChecker
 {
     /// <summary>Checks all barriers.</summary>
@@ -19,12 +25,12 @@ public static class BarrierChecker
             violations.AddRange(
                 through
                     .Where(arrival => arrival.Passages.Select(passage => passage.Generation).Distinct().Count() > 1)
-                    .Select(arrival => $"One arrival went through twice: {arrival}.")
+                    .Select(arrival => $"One arrival was released in two generations: {arrival}.")
             );
             violations.AddRange(
                 barrier
                     .Where(arrival => arrival.Arrived?.Count >= arrival.Parties)
-                    .Select(arrival => $"All were there, and did not go on: {arrival}.")
+                    .Select(arrival => $"All parties had arrived, but were not released: {arrival}.")
             );
 
             var lists = new Dictionary<long, IReadOnlyList<string>>();
@@ -39,13 +45,13 @@ public static class BarrierChecker
                 else if (!lists[passage.Generation].SequenceEqual(passage.Participants))
                 {
                     violations.Add(
-                        $"Generation {passage.Generation} was told differently, with {string.Join(',', lists[passage.Generation])}: {arrival}."
+                        $"Generation {passage.Generation} was also reported with the participants {string.Join(',', lists[passage.Generation])}: {arrival}."
                     );
                 }
 
                 if (!passage.Participants.Contains(arrival.Participant))
                 {
-                    violations.Add($"A participant is not among those it went on with: {arrival}.");
+                    violations.Add($"A participant is missing from its own generation: {arrival}.");
                 }
             }
 
@@ -56,7 +62,7 @@ public static class BarrierChecker
                     .Where(same => same.Count() > 1)
                     .Select(same => $"{same.Key} is in the generations {string.Join(" and ", same.Select(one => one.Key))}.")
             );
-            violations.AddRange(Falling(through));
+            violations.AddRange(OrderViolations(through));
             generations += lists.Count;
         }
 
@@ -66,43 +72,43 @@ public static class BarrierChecker
             new Dictionary<string, double>
             {
                 ["generations"] = generations,
-                ["went through"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Done),
-                ["left"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Refused),
-                ["left open"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Unknown),
+                ["released"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Done),
+                ["rejected"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Rejected),
+                ["unknown"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Unknown),
             }
         );
     }
 
-    private static IEnumerable<string> CheckGeneration(Passage passage, Arrival told, Dictionary<string, Arrival> byName)
+    private static IEnumerable<string> CheckGeneration(Passage passage, Arrival reporter, Dictionary<string, Arrival> byName)
     {
-        if (passage.Participants.Distinct().Count() != told.Parties || passage.Participants.Count != told.Parties)
+        if (passage.Participants.Distinct().Count() != reporter.Parties || passage.Participants.Count != reporter.Parties)
         {
-            yield return $"Generation {passage.Generation} has not as many participants as were wanted: {told}.";
+            yield return $"Generation {passage.Generation} has the wrong number of participants: {reporter}.";
         }
 
         foreach (string name in passage.Participants)
         {
             if (!byName.TryGetValue(name, out Arrival? member))
             {
-                yield return $"Nobody called {name} ever came: {told}.";
+                yield return $"Participant {name} never arrived: {reporter}.";
             }
-            else if (member.Parties != told.Parties)
+            else if (member.Parties != reporter.Parties)
             {
-                yield return $"Two who wanted different numbers went on together: {told}, and {member}.";
+                yield return $"Participants with different party counts were released together: {reporter}, and {member}.";
             }
-            else if (member.Outcome == CallOutcome.Refused || member.Passages.Any(other => other.Generation != passage.Generation))
+            else if (member.Outcome == CallOutcome.Rejected || member.Passages.Any(other => other.Generation != passage.Generation))
             {
-                yield return $"Generation {passage.Generation} went on with one who was told otherwise: {told}, and {member}.";
+                yield return $"Generation {passage.Generation} includes a participant that got a different result: {reporter}, and {member}.";
             }
-            else if (member.Invoked > told.Completed)
+            else if (member.Invoked > reporter.Completed)
             {
-                yield return $"Generation {passage.Generation} went on before all had come: {told}, and {member}.";
+                yield return $"Generation {passage.Generation} was released before all its participants had arrived: {reporter}, and {member}.";
             }
         }
     }
 
-    /// <summary>Goes through those who went on as they came, with the highest generation that was told before.</summary>
-    private static IEnumerable<string> Falling(Arrival[] through)
+    /// <summary>Finds arrivals whose generation is not higher than every generation that was released before they were sent.</summary>
+    private static IEnumerable<string> OrderViolations(Arrival[] through)
     {
         Arrival[] answered = [.. through.OrderBy(arrival => arrival.Completed)];
         Arrival? highest = null;

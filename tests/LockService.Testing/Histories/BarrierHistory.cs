@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>Who came to barriers, and what he was told, on one monotonic clock. No name of a participant is used for two arrivals.</summary>
-/// <param name="start">When the history begins, a timestamp of the clock; now if left out.</param>
-/// <param name="clock">Times it; the system's if left out.</param>
+/// <summary>Records barrier arrivals and their results on one monotonic clock. Every arrival must use a unique participant name.</summary>
+/// <param name="start">The clock timestamp that counts as time zero. Default: now.</param>
+/// <param name="clock">The time source. Default: the system clock.</param>
 public sealed class BarrierHistory(long? start = null, TimeProvider? clock = null)
 {
     private readonly ConcurrentQueue<Arrival> _arrivals = new();
@@ -14,10 +14,10 @@ public sealed class BarrierHistory(long? start = null, TimeProvider? clock = nul
     /// <summary>The time since the history began.</summary>
     public TimeSpan Now => _clock.GetElapsedTime(_start);
 
-    /// <summary>What was recorded so far.</summary>
+    /// <summary>The arrivals recorded so far.</summary>
     public IReadOnlyList<Arrival> Arrivals => [.. _arrivals];
 
-    /// <summary>Records an arrival that is answered, or whose caller has given up; from any thread.</summary>
+    /// <summary>Records an arrival after it got a response or the client gave up. Thread-safe.</summary>
     public void Add(Arrival arrival) => _arrivals.Enqueue(arrival);
 }
 
@@ -27,25 +27,27 @@ public sealed record Arrival
     /// <summary>The barrier's name.</summary>
     public required string Barrier { get; init; }
 
-    /// <summary>Who came.</summary>
+    /// <summary>The participant's name.</summary>
     public required string Participant { get; init; }
 
-    /// <summary>How many others it wanted, itself included.</summary>
+    /// <summary>The number of participants required, including this one.</summary>
     public required int Parties { get; init; }
 
-    /// <summary>When it was sent first.</summary>
+    /// <summary>When the first attempt was sent.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When the last answer was there, or the caller gave up.</summary>
+    /// <summary>When the last response arrived, or the client gave up.</summary>
     public required TimeSpan Completed { get; init; }
 
-    /// <summary>Done if it went through, refused if it certainly did not.</summary>
+    /// <summary>Whether the participant was released.</summary>
     public required CallOutcome Outcome { get; init; }
 
-    /// <summary>The generations of all answers: one, unless the request was sent several times at once under one key.</summary>
+    /// <summary>
+    /// The generation in each response. There are several only if the request was sent concurrently with one idempotency key.
+    /// </summary>
     public IReadOnlyList<Passage> Passages { get; init; } = [];
 
-    /// <summary>Of one that was refused since others were missing: who was there. Null for any other.</summary>
+    /// <summary>The participants that had arrived, if the request was rejected because parties were missing. Otherwise null.</summary>
     public IReadOnlyList<string>? Arrived { get; init; }
 
     /// <inheritdoc/>
@@ -53,9 +55,9 @@ public sealed record Arrival
         $"{Participant} at {Barrier} for {Parties} from {Invoked.TotalMilliseconds:F1} to {Completed.TotalMilliseconds:F1} ms: {Outcome} {string.Join(" and ", Passages)}{string.Join(',', Arrived ?? [])}";
 }
 
-/// <summary>With whom a participant went on.</summary>
+/// <summary>The generation in which a participant was released.</summary>
 /// <param name="Generation">The generation's number.</param>
-/// <param name="Participants">The names, as they were told.</param>
+/// <param name="Participants">The participants' names, as listed in the response.</param>
 public sealed record Passage(long Generation, IReadOnlyList<string> Participants)
 {
     /// <inheritdoc/>

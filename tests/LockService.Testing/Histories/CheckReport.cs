@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>What a checker found.</summary>
-/// <param name="Checker">Its name.</param>
-/// <param name="Violations">One sentence for each broken promise; empty is what a test wants.</param>
-/// <param name="Figures">What it measured, by name.</param>
+/// <summary>The result of running one checker on a history.</summary>
+/// <param name="Checker">The checker's name.</param>
+/// <param name="Violations">One message per violated guarantee. Empty if the history is correct.</param>
+/// <param name="Figures">Statistics about the history, by name.</param>
 public sealed record CheckReport(string Checker, IReadOnlyList<string> Violations, IReadOnlyDictionary<string, double> Figures)
 {
-    /// <summary>The figures on one line, then the first violations.</summary>
+    /// <summary>Formats the statistics on one line, followed by the first 20 violations.</summary>
     public override string ToString() =>
         string.Join(
             '\n',
@@ -18,7 +18,7 @@ public sealed record CheckReport(string Checker, IReadOnlyList<string> Violation
             ]
         );
 
-    /// <summary>The value below which so many of the sorted values are; 0 if there are none.</summary>
+    /// <summary>Returns the quantile <paramref name="share"/> (0 to 1) of a sorted list, or 0 if the list is empty.</summary>
     internal static double Percentile(IReadOnlyList<double> sorted, double share) =>
         sorted.Count == 0 ? 0 : sorted[Math.Min(sorted.Count - 1, (int)(share * sorted.Count))];
 }

@@ -1,16 +1,19 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Configuration: for each key there is an order of all requests that explains every answer, and in which nothing comes before what was over when it
-/// was sent. So versions have no gaps, and each body that was read was put as that version. An entity tag means one state, and rises. A watcher is never told
-/// an older state after a newer one, and the newest at last.
+/// Checks that configuration keys are linearizable: for each key, some order of the requests must explain every response and respect
+/// real-time order.
 /// </summary>
+/// <remarks>
+/// Linearizability implies that versions have no gaps and that every body read was written as that version. In addition, entity tags must
+/// increase and identify one version each, and a watcher must never see an older state after a newer one and must end on the latest.
+/// </remarks>
 public static class ConfigChecker
 {
     /// <summary>Checks all keys.</summary>
-    /// <param name="operations">What happened; requests that surely had no effect and told nothing are left out.</param>
-    /// <param name="sightings">What watchers were told.</param>
-    /// <param name="last">The entity tag of each watched key when all was over; 0 for none.</param>
+    /// <param name="operations">The requests, except for failed ones that had no effect and returned no information.</param>
+    /// <param name="sightings">The states that watchers received.</param>
+    /// <param name="last">The final entity tag of each watched key, or 0 if the key does not exist.</param>
     public static CheckReport Check(
         IReadOnlyList<ConfigOperation> operations,
         IReadOnlyList<ConfigSighting> sightings,
@@ -29,7 +32,9 @@ public static class ConfigChecker
             undecided += isFound is null ? 1 : 0;
             if (isFound == false)
             {
-                violations.Add($"No order explains all answers; at most {order.Longest} requests, and not this one: {order.Obstacle}.");
+                violations.Add(
+                    $"The history is not linearizable. The longest valid order has {order.Longest} requests and cannot include {order.Obstacle}."
+                );
             }
 
             violations.AddRange(Tags([.. key.Where(operation => operation.Tag > 0)]));
@@ -48,9 +53,9 @@ public static class ConfigChecker
         );
     }
 
-    private static IEnumerable<string> Tags(ConfigOperation[] told)
+    private static IEnumerable<string> Tags(ConfigOperation[] tagged)
     {
-        foreach (IGrouping<long, ConfigOperation> tag in told.GroupBy(operation => operation.Tag))
+        foreach (IGrouping<long, ConfigOperation> tag in tagged.GroupBy(operation => operation.Tag))
         {
             if (tag.Select(operation => operation.Version).Distinct().Count() > 1)
             {
@@ -58,10 +63,10 @@ public static class ConfigChecker
             }
         }
 
-        ConfigOperation[] answered = [.. told.OrderBy(operation => operation.Completed)];
+        ConfigOperation[] answered = [.. tagged.OrderBy(operation => operation.Completed)];
         ConfigOperation? highest = null;
         int next = 0;
-        foreach (ConfigOperation operation in told.OrderBy(operation => operation.Invoked))
+        foreach (ConfigOperation operation in tagged.OrderBy(operation => operation.Invoked))
         {
             for (; answered[next].Completed < operation.Invoked; next++)
             {
@@ -83,7 +88,7 @@ public static class ConfigChecker
         {
             if (sighting.Tag != 0 && (sighting.Tag < highest || (sighting.Tag == highest && present != highest)))
             {
-                yield return $"{sighting.Watcher} was told {sighting.Tag} of {sighting.Key} after {highest}.";
+                yield return $"{sighting.Watcher} received tag {sighting.Tag} of {sighting.Key} after tag {highest}.";
             }
 
             present = sighting.Tag;
@@ -92,7 +97,7 @@ public static class ConfigChecker
 
         if (last.TryGetValue(seen[0].Key, out long newest) && present != newest)
         {
-            yield return $"{seen[0].Watcher} was told {present} of {seen[0].Key} at last, and it is {newest}.";
+            yield return $"The last tag that {seen[0].Watcher} received is {present}, but {seen[0].Key} ended with tag {newest}.";
         }
     }
 }

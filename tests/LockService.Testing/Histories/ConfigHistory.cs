@@ -1,24 +1,24 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>What a client asks for.</summary>
+/// <summary>The operations on a configuration key.</summary>
 public enum ConfigCall
 {
-    /// <summary>The newest version.</summary>
+    /// <summary>Reads the latest version.</summary>
     Read,
 
-    /// <summary>A new version, whatever there was.</summary>
+    /// <summary>Writes a new version unconditionally.</summary>
     Put,
 
-    /// <summary>The first version, if there is no such key.</summary>
+    /// <summary>Writes the first version, if the key does not exist.</summary>
     Create,
 
-    /// <summary>A new version, if the key is still as the client knows it.</summary>
+    /// <summary>Writes a new version, if the key has not changed since the client read it.</summary>
     Replace,
 
-    /// <summary>An earlier version as the newest one.</summary>
+    /// <summary>Writes an earlier version's body as a new version.</summary>
     RollBack,
 
-    /// <summary>That the key goes.</summary>
+    /// <summary>Deletes the key.</summary>
     Remove,
 }
 
@@ -28,31 +28,31 @@ public sealed record ConfigOperation
     /// <summary>The key.</summary>
     public required string Key { get; init; }
 
-    /// <summary>What was asked for.</summary>
+    /// <summary>The type of operation.</summary>
     public required ConfigCall Call { get; init; }
 
-    /// <summary>When it was sent first.</summary>
+    /// <summary>When the first attempt was sent.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When the last answer was there, or the client gave up.</summary>
+    /// <summary>When the last response arrived, or the client gave up.</summary>
     public required TimeSpan Completed { get; init; }
 
-    /// <summary>What the answer tells. Refused: the condition did not hold, or there was no such key or version.</summary>
+    /// <summary>The outcome. A rejection means that the precondition failed, or that the key or version did not exist.</summary>
     public required CallOutcome Outcome { get; init; }
 
-    /// <summary>The body that was put, which no other request puts, or that was read; empty if there is none.</summary>
+    /// <summary>The body that was written or read, or empty. Every write uses a unique body.</summary>
     public string Body { get; init; } = "";
 
-    /// <summary>The version that the answer tells; 0 if there is no such key.</summary>
+    /// <summary>The version in the response, or 0 if the key did not exist.</summary>
     public long Version { get; init; }
 
-    /// <summary>The entity tag that the answer tells; 0 if it tells none.</summary>
+    /// <summary>The entity tag in the response, or 0 if there was none.</summary>
     public long Tag { get; init; }
 
-    /// <summary>The version that the client knows, or to which it goes back.</summary>
+    /// <summary>The version that a Replace expects, or that a RollBack restores.</summary>
     public long KnownVersion { get; init; }
 
-    /// <summary>The body that the client knows.</summary>
+    /// <summary>The body that a Replace expects.</summary>
     public string KnownBody { get; init; } = "";
 
     /// <inheritdoc/>
@@ -61,8 +61,8 @@ public sealed record ConfigOperation
         + (KnownVersion > 0 ? $", on version {KnownVersion} '{KnownBody}'" : "");
 }
 
-/// <summary>A state of a key as a watcher was told it.</summary>
-/// <param name="Watcher">Who. His sightings are in the order in which he was told.</param>
+/// <summary>A state of a key that a watcher received.</summary>
+/// <param name="Watcher">The watcher's name. Each watcher's sightings must be listed in the order received.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Tag">The entity tag; 0 if the key was gone.</param>
+/// <param name="Tag">The entity tag, or 0 if the key was deleted.</param>
 public sealed record ConfigSighting(string Watcher, string Key, long Tag);

@@ -1,15 +1,15 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Looks for an order of the requests about one key that explains all answers (the search of Wing and Gong). A request of which nobody knows may be
-/// anywhere behind its sending, or nowhere.
+/// Searches for a linearization of the requests on one key, using the backtracking algorithm of Wing and Gong. A request with an unknown
+/// outcome may take effect at any time after it was sent, or never.
 /// </summary>
 internal sealed class ConfigOrder
 {
-    /// <summary>Versions that are kept for certain.</summary>
+    /// <summary>The number of versions that the service is guaranteed to retain.</summary>
     private const int KeptVersions = 20;
 
-    /// <summary>States looked at before the search gives up.</summary>
+    /// <summary>The number of search states after which the result is undecided.</summary>
     private const int MostStates = 300_000;
 
     private readonly ConfigOperation[] _operations;
@@ -26,13 +26,13 @@ internal sealed class ConfigOrder
         _marks = [.. operations.Select(_ => random.NextInt64())];
     }
 
-    /// <summary>The most requests with an answer that an order explains.</summary>
+    /// <summary>The largest number of completed requests that any explored order explains.</summary>
     internal int Longest { get; private set; } = -1;
 
-    /// <summary>The first of the others to be over.</summary>
+    /// <summary>The earliest-completing request that the longest order could not place.</summary>
     internal ConfigOperation? Obstacle { get; private set; }
 
-    /// <returns>Whether there is an order; null if the search gave up.</returns>
+    /// <returns>Whether a linearization exists, or null if the search reached its limit.</returns>
     internal bool? Find() => Search(0, 0, 0, null);
 
     private bool? Search(int from, int answered, long placed, State? state)
@@ -58,7 +58,7 @@ internal sealed class ConfigOrder
             (Longest, Obstacle) = (answered, _operations[first]);
         }
 
-        // What nobody knows is tried last: most of it has happened nowhere, or long ago.
+        // Try requests with an unknown outcome last, because most of them were never applied.
         int[] next =
         [
             .. Enumerable
@@ -108,7 +108,7 @@ internal sealed class ConfigOrder
             ConfigCall.RollBack => old is not null,
             _ => state is not null,
         };
-        if (asked.Outcome == CallOutcome.Refused)
+        if (asked.Outcome == CallOutcome.Rejected)
         {
             return !isEffective || (asked.Call == ConfigCall.RollBack && state!.Version - old!.Version >= KeptVersions);
         }
@@ -135,7 +135,7 @@ internal sealed class ConfigOrder
         return asked.Outcome == CallOutcome.Unknown || asked.Version == after.Version;
     }
 
-    /// <summary>A state of the key, with those before it.</summary>
+    /// <summary>One version of the key, linked to its earlier versions.</summary>
     private sealed class State(long version, string body, State? before)
     {
         internal long Version => version;

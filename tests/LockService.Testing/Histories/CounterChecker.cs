@@ -1,15 +1,20 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>
-/// Counters: no two increments have the same value, and what begins when something else is over does not see less than that; nothing is seen
-/// of increments that were not yet sent, or were refused; and in the end each increment that was acknowledged is there once, no other one is
-/// unless its outcome is open.
-/// </summary>
+/// <summary>Checks that counters are linearizable and that increments are applied exactly once.</summary>
+/// <remarks>
+/// The checked properties:
+/// <list type="bullet">
+/// <item>No two increments return the same value.</item>
+/// <item>An operation never sees a lower value than an operation that completed before it began.</item>
+/// <item>No value includes an increment that was rejected or not yet sent.</item>
+/// <item>The final value counts every acknowledged increment, plus at most the increments with an unknown outcome.</item>
+/// </list>
+/// </remarks>
 public static class CounterChecker
 {
     /// <summary>Checks all counters.</summary>
-    /// <param name="history">What happened.</param>
-    /// <param name="last">The value of each counter when all was over.</param>
+    /// <param name="history">The recorded operations.</param>
+    /// <param name="last">The final value of each counter.</param>
     public static CheckReport Check(CounterHistory history, IReadOnlyDictionary<string, long> last)
     {
         ArgumentNullException.ThrowIfNull(history);
@@ -21,12 +26,12 @@ public static class CounterChecker
         ILookup<string, CounterOperation> byCounter = history.Operations.ToLookup(operation => operation.Counter);
         foreach (IGrouping<string, CounterOperation> counter in byCounter)
         {
-            CounterOperation[] told = [.. counter.Where(operation => operation.Outcome == CallOutcome.Done)];
-            CounterOperation[] increments = [.. told.Where(operation => !operation.IsRead)];
-            CounterOperation[] perhaps = [.. counter.Where(operation => operation is { IsRead: false, Outcome: CallOutcome.Unknown })];
+            CounterOperation[] succeeded = [.. counter.Where(operation => operation.Outcome == CallOutcome.Done)];
+            CounterOperation[] increments = [.. succeeded.Where(operation => !operation.IsRead)];
+            CounterOperation[] unknown = [.. counter.Where(operation => operation is { IsRead: false, Outcome: CallOutcome.Unknown })];
             done += increments.Length;
-            open += perhaps.Length;
-            reads += told.Length - increments.Length;
+            open += unknown.Length;
+            reads += succeeded.Length - increments.Length;
 
             violations.AddRange(
                 increments
@@ -39,9 +44,9 @@ public static class CounterChecker
                     .Where(same => same.Count() > 1)
                     .Select(same => $"Increments have the same value: {string.Join("; ", same)}.")
             );
-            violations.AddRange(Falling(told));
-            violations.AddRange(OutOfBounds(told, increments, [.. increments, .. perhaps]));
-            violations.AddRange(Total(counter.Key, last, increments.Length, perhaps.Length));
+            violations.AddRange(OrderViolations(succeeded));
+            violations.AddRange(OutOfBounds(succeeded, increments, [.. increments, .. unknown]));
+            violations.AddRange(Total(counter.Key, last, increments.Length, unknown.Length));
         }
 
         return new CheckReport(
@@ -51,19 +56,22 @@ public static class CounterChecker
             {
                 ["counters"] = byCounter.Count,
                 ["increments"] = done,
-                ["left open"] = open,
+                ["unknown"] = open,
                 ["reads"] = reads,
             }
         );
     }
 
-    /// <summary>Goes through what was told as it was asked for, with the highest value told before.</summary>
-    private static IEnumerable<string> Falling(CounterOperation[] told)
+    /// <summary>
+    /// Finds operations that returned a lower value than an operation that completed before they began. An increment must return a higher
+    /// one.
+    /// </summary>
+    private static IEnumerable<string> OrderViolations(CounterOperation[] succeeded)
     {
-        CounterOperation[] answered = [.. told.OrderBy(operation => operation.Completed)];
+        CounterOperation[] answered = [.. succeeded.OrderBy(operation => operation.Completed)];
         CounterOperation? highest = null;
         int next = 0;
-        foreach (CounterOperation operation in told.OrderBy(operation => operation.Invoked))
+        foreach (CounterOperation operation in succeeded.OrderBy(operation => operation.Invoked))
         {
             for (; answered[next].Completed < operation.Invoked; next++)
             {
@@ -80,12 +88,15 @@ public static class CounterChecker
         }
     }
 
-    /// <summary>A value counts at least the increments that were over before it was asked for, and at most those that were sent before it was told.</summary>
-    private static IEnumerable<string> OutOfBounds(CounterOperation[] told, CounterOperation[] increments, CounterOperation[] possible)
+    /// <summary>
+    /// A value must include every increment that completed before the operation began, and cannot include an increment sent after it
+    /// completed.
+    /// </summary>
+    private static IEnumerable<string> OutOfBounds(CounterOperation[] succeeded, CounterOperation[] increments, CounterOperation[] possible)
     {
         TimeSpan[] over = [.. increments.Select(increment => increment.Completed).Order()];
         TimeSpan[] sent = [.. possible.Select(increment => increment.Invoked).Order()];
-        foreach (CounterOperation operation in told)
+        foreach (CounterOperation operation in succeeded)
         {
             int least = Before(over, operation.Invoked) + (operation.IsRead ? 0 : 1);
             int most = Before(sent, operation.Completed);
@@ -100,15 +111,15 @@ public static class CounterChecker
     {
         if (!last.TryGetValue(counter, out long value))
         {
-            yield return $"Nobody knows what became of {counter}.";
+            yield return $"The final value of {counter} was not read.";
         }
         else if (value < done || value > done + open)
         {
-            yield return $"{counter} is {value} after {done} increments, and {open} of which nobody knows.";
+            yield return $"{counter} is {value} after {done} acknowledged increments and {open} with an unknown outcome.";
         }
     }
 
-    /// <summary>How many of the sorted moments lie before another one.</summary>
+    /// <summary>Counts the times in <paramref name="sorted"/> that are earlier than <paramref name="moment"/>.</summary>
     private static int Before(TimeSpan[] sorted, TimeSpan moment)
     {
         int low = 0;

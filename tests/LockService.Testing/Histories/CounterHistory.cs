@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>What clients did to counters, each time by one, and what they were told, on one monotonic clock. Every counter began with 0.</summary>
-/// <param name="start">When the history begins, a timestamp of the clock; now if left out.</param>
-/// <param name="clock">Times it; the system's if left out.</param>
+/// <summary>
+/// Records counter operations and their results on one monotonic clock. Every counter starts at 0 and every increment adds 1.
+/// </summary>
+/// <param name="start">The clock timestamp that counts as time zero. Default: now.</param>
+/// <param name="clock">The time source. Default: the system clock.</param>
 public sealed class CounterHistory(long? start = null, TimeProvider? clock = null)
 {
     private readonly ConcurrentQueue<CounterOperation> _operations = new();
@@ -14,10 +16,10 @@ public sealed class CounterHistory(long? start = null, TimeProvider? clock = nul
     /// <summary>The time since the history began.</summary>
     public TimeSpan Now => _clock.GetElapsedTime(_start);
 
-    /// <summary>What was recorded so far.</summary>
+    /// <summary>The operations recorded so far.</summary>
     public IReadOnlyList<CounterOperation> Operations => [.. _operations];
 
-    /// <summary>Records an operation that is complete; from any thread.</summary>
+    /// <summary>Records a finished operation. Thread-safe.</summary>
     public void Add(CounterOperation operation) => _operations.Enqueue(operation);
 }
 
@@ -27,19 +29,21 @@ public sealed record CounterOperation
     /// <summary>The counter's name.</summary>
     public required string Counter { get; init; }
 
-    /// <summary>Whether it is a read; an increment by one otherwise.</summary>
+    /// <summary>True for a read, false for an increment.</summary>
     public bool IsRead { get; init; }
 
-    /// <summary>When it was sent first.</summary>
+    /// <summary>When the first attempt was sent.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When the last answer was there, or the client gave up.</summary>
+    /// <summary>When the last response arrived, or the client gave up.</summary>
     public required TimeSpan Completed { get; init; }
 
-    /// <summary>What the answers tell.</summary>
+    /// <summary>Whether the operation took effect, according to its response.</summary>
     public required CallOutcome Outcome { get; init; }
 
-    /// <summary>The values of all answers: one, unless the increment was sent several times at once under one key.</summary>
+    /// <summary>
+    /// The value in each response. There are several only if the increment was sent concurrently with one idempotency key.
+    /// </summary>
     public IReadOnlyList<long> Values { get; init; } = [];
 
     /// <inheritdoc/>

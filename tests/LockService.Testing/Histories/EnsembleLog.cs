@@ -1,10 +1,10 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>The transactions of an ensemble whose members are all there and have caught up, from the log of each.</summary>
-/// <param name="Transactions">Those that were committed, in order.</param>
-/// <param name="Violations">Transactions on which logs do not agree, one sentence each.</param>
-/// <param name="Missing">How many are not in all logs.</param>
-/// <param name="Discarded">How many were left out, because one member has them alone.</param>
+/// <summary>The merged transaction logs of an ensemble. All servers must be running and up to date when the logs are read.</summary>
+/// <param name="Transactions">The committed transactions, in zxid order.</param>
+/// <param name="Violations">One message per transaction on which the logs disagree.</param>
+/// <param name="Missing">The number of transactions that are missing from at least one log.</param>
+/// <param name="Discarded">The number of transactions that were dropped as uncommitted.</param>
 public sealed record EnsembleLog(
     IReadOnlyList<LoggedTransaction> Transactions,
     IReadOnlyList<string> Violations,
@@ -13,10 +13,9 @@ public sealed record EnsembleLog(
 )
 {
     /// <summary>
-    /// Puts the logs together by their numbers, which rise with the epoch too. What one member alone has logged, although the logs of the others
-    /// begin before and end after it, was never committed.
+    /// Merges the logs by zxid. A transaction counts as uncommitted if only one server logged it although all logs cover its zxid.
     /// </summary>
-    /// <param name="logs">The log of each member, in order.</param>
+    /// <param name="logs">Each server's log, in zxid order.</param>
     public static EnsembleLog Merge(IReadOnlyList<IReadOnlyList<LoggedTransaction>> logs)
     {
         ArgumentNullException.ThrowIfNull(logs);
@@ -51,11 +50,11 @@ public sealed record EnsembleLog(
     }
 
     /// <summary>
-    /// How many transactions in the logs of the others a member has neither logged nor got with a snapshot, although it went on logging afterwards. Some
-    /// may never have been committed; hundreds are a ZooKeeper that lost what it had acknowledged, and not the service's doing.
+    /// Counts the gaps in one server's log: transactions within its range that it neither logged nor received in a snapshot. A few may
+    /// simply be uncommitted. Hundreds mean that ZooKeeper lost acknowledged writes, which is not the service's fault.
     /// </summary>
-    /// <param name="log">The member's log.</param>
-    /// <param name="snapshots">The last transaction in each of its snapshots.</param>
+    /// <param name="log">The server's log.</param>
+    /// <param name="snapshots">The last zxid of each of the server's snapshots.</param>
     public int MissingFrom(IReadOnlyList<LoggedTransaction> log, IReadOnlyCollection<long> snapshots)
     {
         ArgumentNullException.ThrowIfNull(log);

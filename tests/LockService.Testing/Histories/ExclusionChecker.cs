@@ -1,8 +1,8 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Mutual exclusion as clients see it. From the answer to a grant until the client released it or had to stop counting on it, nobody else has
-/// the lock, unless both share it.
+/// Checks mutual exclusion from the clients' point of view. A client holds a lock from the arrival of its grant until it sends a release or
+/// its lease deadline passes. Two such intervals may overlap only if both leases are shared.
 /// </summary>
 public static class ExclusionChecker
 {

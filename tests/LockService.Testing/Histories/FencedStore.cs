@@ -3,9 +3,12 @@ using System.Collections.Immutable;
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// A list that holders of a lock read and write back with an element more, each with its fencing token. It refuses tokens below the highest
-/// one it has seen, so that a holder who comes too late can destroy nothing; without the fence it can, as a control.
+/// Simulates storage that is protected by fencing tokens. Each lock holder reads a list and writes it back with its token appended.
 /// </summary>
+/// <remarks>
+/// With fencing, the store rejects any token below the highest it has seen, so a stalled holder cannot overwrite newer data. An unfenced
+/// store serves as a control: it shows that the workload does cause lost updates.
+/// </remarks>
 public sealed class FencedStore(bool fenced)
 {
     private readonly Lock _gate = new();
@@ -13,7 +16,7 @@ public sealed class FencedStore(bool fenced)
     private ImmutableList<long> _list = [];
     private long _highest;
 
-    /// <summary>The writes that were acknowledged.</summary>
+    /// <summary>The number of acknowledged writes.</summary>
     public int Acknowledged
     {
         get
@@ -25,7 +28,7 @@ public sealed class FencedStore(bool fenced)
         }
     }
 
-    /// <summary>Reads the list; null if the token is too old.</summary>
+    /// <summary>Reads the list, or returns null if the token is stale.</summary>
     public ImmutableList<long>? Read(long token)
     {
         lock (_gate)
@@ -34,8 +37,8 @@ public sealed class FencedStore(bool fenced)
         }
     }
 
-    /// <summary>Writes back what was read, with the token as its last element.</summary>
-    /// <returns>False if the token is too old.</returns>
+    /// <summary>Replaces the list with <paramref name="read"/> plus the token.</summary>
+    /// <returns>False if the token is stale.</returns>
     public bool Write(long token, ImmutableList<long> read)
     {
         ArgumentNullException.ThrowIfNull(read);
@@ -52,7 +55,7 @@ public sealed class FencedStore(bool fenced)
         }
     }
 
-    /// <summary>What acknowledged writes were lost, and elements that stand at the wrong place.</summary>
+    /// <summary>Reports lost updates, and tokens that were written out of order.</summary>
     public IReadOnlyList<string> Violations()
     {
         lock (_gate)

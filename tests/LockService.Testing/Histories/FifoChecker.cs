@@ -1,14 +1,17 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// First come, first served, among callers of one priority. A waiter that was seen in the queue has the lock before everybody who asked for it only after that, or was seen
-/// behind it, unless both share it, or it left first.
+/// Checks that locks are granted in FIFO order within one priority. A waiter that was observed in the queue must be granted before every
+/// client that was observed behind it or sent its request later, unless both are shared or the waiter gave up first.
 /// </summary>
 public static class FifoChecker
 {
     /// <summary>Checks the queues of all locks.</summary>
-    /// <param name="history">What happened.</param>
-    /// <param name="mostExcluded">The share of the waiters that were seen, 0 to 1, of whom nothing need be known. Default: 0.05, for times without faults.</param>
+    /// <param name="history">The recorded operations.</param>
+    /// <param name="mostExcluded">
+    /// The maximum fraction of observed waiters that may be skipped because their outcome is unknown. The default of 0.05 suits runs
+    /// without faults.
+    /// </param>
     public static CheckReport Check(LockHistory history, double mostExcluded = 0.05)
     {
         ArgumentNullException.ThrowIfNull(history);
@@ -37,14 +40,15 @@ public static class FifoChecker
             {
                 if (waiter.Repeated is not null)
                 {
-                    // It left its place, and has another one since.
+                    // The client retried, so it may have lost its original queue position.
                     cameBack++;
                     continue;
                 }
 
                 if (waiter is { Outcome: CallOutcome.Unknown, HungUp: null } || waiter.Status is 410 or 503)
                 {
-                    // With 410 its turn had come, but nobody heard of it before the lease was over.
+                    // It is unknown when this waiter left the queue. 410 means that it was granted a lease that expired before the response
+                    // was sent.
                     excluded.Add(waiter);
                     continue;
                 }
@@ -64,7 +68,7 @@ public static class FifoChecker
 
         if (excluded.Count > mostExcluded * waiters)
         {
-            violations.Add($"{excluded.Count} of {waiters} waiters had to be left out: {string.Join("; ", excluded.Take(5))}.");
+            violations.Add($"{excluded.Count} of {waiters} waiters could not be checked: {string.Join("; ", excluded.Take(5))}.");
         }
 
         return new CheckReport(
@@ -81,8 +85,8 @@ public static class FifoChecker
     }
 
     /// <summary>
-    /// Each waiter of a sighting with those who stand behind it there, and those who asked after it, while it waited. One that asks again while its first place is still there
-    /// stands at both, and the first one counts.
+    /// Pairs each waiter in a sighting with the requests that must not overtake it: the waiters behind it, and requests sent after the
+    /// sighting while it still waited. A client that retried can appear twice in the queue; its first position counts.
     /// </summary>
     private static IEnumerable<(LockOperation Waiter, IEnumerable<LockOperation> Behind)> Seen(
         QueueSighting sighting,
@@ -103,7 +107,10 @@ public static class FifoChecker
     private static bool IsBefore(LockOperation other, LockOperation waiter) =>
         waiter.Outcome == CallOutcome.Done ? other.Token < waiter.Token : other.Completed < Left(waiter);
 
-    /// <summary>When a waiter that was not served has left at the earliest. One that hung up may have waited in vain before, and not have seen the answer yet.</summary>
+    /// <summary>
+    /// The earliest time at which an unsuccessful waiter can have left the queue: its disconnect or the end of its wait, whichever came
+    /// first.
+    /// </summary>
     private static TimeSpan Left(LockOperation waiter)
     {
         TimeSpan end = waiter.Invoked + waiter.Wait;

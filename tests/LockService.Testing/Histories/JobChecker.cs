@@ -1,36 +1,38 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>A machine that was to see to it that a job is run once in a period. Times are on one monotonic clock.</summary>
+/// <summary>One process that tried to run a job that must run once per period. Times are on one monotonic clock.</summary>
 public sealed record JobCaller
 {
-    /// <summary>The job.</summary>
+    /// <summary>The job's name.</summary>
     public required string Job { get; init; }
 
-    /// <summary>The caller, as the others are told of it.</summary>
+    /// <summary>The process's name, which other callers see in <see cref="RunBy"/>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>When it was started.</summary>
+    /// <summary>When the process started.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When it had ended.</summary>
+    /// <summary>When the process exited.</summary>
     public required TimeSpan Ended { get; init; }
 
-    /// <summary>For how long after it has got the job nobody else is to run it, if it does.</summary>
+    /// <summary>The period: how long after this process got the job no other process may run it.</summary>
     public required TimeSpan Closed { get; init; }
 
-    /// <summary>From when to when its job was seen at work; null if it ran none.</summary>
+    /// <summary>When the job was observed running in this process, or null if it did not run.</summary>
     public (TimeSpan From, TimeSpan To)? Work { get; init; }
 
-    /// <summary>Whether its job has come to its end.</summary>
+    /// <summary>Whether the job ran to completion.</summary>
     public bool IsDone { get; init; }
 
-    /// <summary>Its exit code; null if it was killed.</summary>
+    /// <summary>The process's exit code, or null if it was killed.</summary>
     public int? ExitCode { get; init; }
 
-    /// <summary>Whether it said that it could not tell the service of the end. Its lease runs out then, and the next one does the job again.</summary>
+    /// <summary>
+    /// Whether the process failed to report completion to the service. Its lease then expires, and another process may run the job again.
+    /// </summary>
     public bool IsUntold { get; init; }
 
-    /// <summary>Who has run the job, as it was told; null if it was not.</summary>
+    /// <summary>The process that had already run the job according to the service, or null if the job was not skipped.</summary>
     public string? RunBy { get; init; }
 
     /// <inheritdoc/>
@@ -38,22 +40,24 @@ public sealed record JobCaller
         $"{Name} for {Job} from {Invoked.TotalMilliseconds:F0} to {Ended.TotalMilliseconds:F0} ms, "
         + (
             Work is var (from, to)
-                ? $"at work from {from.TotalMilliseconds:F0} to {to.TotalMilliseconds:F0} ms{(IsDone ? "" : " and not done")}"
-                : $"told that {RunBy} has run it"
+                ? $"running from {from.TotalMilliseconds:F0} to {to.TotalMilliseconds:F0} ms{(IsDone ? "" : " and not done")}"
+                : $"skipped because {RunBy} had run it"
         )
         + $", exit code {ExitCode}";
 }
 
 /// <summary>
-/// Jobs that are run once in a period, however many machines try: nobody runs one while another one does, or after somebody has done it, and whoever is told that it was
-/// done is told the truth.
+/// Checks jobs that must run once per period, however many processes try. Runs must not overlap, a completed job must not run again within
+/// its period, and a process may skip the job only if another one really completed it.
 /// </summary>
 public static class JobChecker
 {
     /// <summary>Checks all jobs.</summary>
-    /// <param name="callers">All that tried.</param>
-    /// <param name="early">How much too early a period may be over.</param>
-    /// <param name="late">How much too late, given the end of a job and when somebody was told of it.</param>
+    /// <param name="callers">Every process that tried to run a job.</param>
+    /// <param name="early">The tolerance for a period that ends early.</param>
+    /// <param name="late">
+    /// Returns the tolerance for a period that ends late, given the end of the run and the start of the process that skipped the job.
+    /// </param>
     public static CheckReport Check(IReadOnlyList<JobCaller> callers, TimeSpan early, Func<TimeSpan, TimeSpan, TimeSpan> late)
     {
         ArgumentNullException.ThrowIfNull(callers);
@@ -68,17 +72,17 @@ public static class JobChecker
                 where
                     next.Work!.Value.From <= one.Work!.Value.To
                     || (IsSettled(one) && next.Work!.Value.From < one.Invoked + one.Closed - early)
-                select $"It was run twice: by {one}; by {next}."
+                select $"The job ran twice: {one}; {next}."
             );
             foreach (JobCaller one in job.Where(one => one.RunBy is not null))
             {
                 if (Array.FindLast(runs, run => run.Name == one.RunBy && run.IsDone) is not { Work: var (_, end) } run)
                 {
-                    violations.Add($"It was told of somebody who has not done it: {one}.");
+                    violations.Add($"The job was skipped because of a run that never completed: {one}.");
                 }
                 else if (end + run.Closed + late(end, one.Invoked) <= one.Invoked)
                 {
-                    violations.Add($"It was told of a run whose period was long over: {one}; {run}.");
+                    violations.Add($"The job was skipped because of a run whose period had ended: {one}; {run}.");
                 }
             }
         }
@@ -86,7 +90,7 @@ public static class JobChecker
         violations.AddRange(
             callers
                 .Where(one => one is { ExitCode: 0, IsDone: false, RunBy: null })
-                .Select(one => $"It ended well, and nobody has done the job: {one}.")
+                .Select(one => $"The process succeeded although it neither ran nor skipped the job: {one}.")
         );
         return new CheckReport(
             "jobs",
@@ -96,15 +100,15 @@ public static class JobChecker
                 ["jobs"] = callers.Select(one => one.Job).Distinct().Count(),
                 ["callers"] = callers.Count,
                 ["done"] = callers.Count(IsSettled),
-                ["told that it was done"] = callers.Count(one => one.RunBy is not null),
+                ["skipped"] = callers.Count(one => one.RunBy is not null),
                 ["killed"] = callers.Count(one => one.ExitCode is null),
-                ["killed at work"] = callers.Count(one => one is { ExitCode: null, Work: not null }),
-                ["done, and the service not told"] = callers.Count(one => one.IsUntold),
+                ["killed while running"] = callers.Count(one => one is { ExitCode: null, Work: not null }),
+                ["done but not reported"] = callers.Count(one => one.IsUntold),
                 ["gave up"] = callers.Count(one => one.ExitCode > 0),
             }
         );
     }
 
-    /// <summary>Whether the job is done for the whole period.</summary>
+    /// <summary>Whether the process completed the job and reported it, so that the job must not run again in this period.</summary>
     private static bool IsSettled(JobCaller caller) => caller is { ExitCode: 0, IsDone: true, IsUntold: false };
 }

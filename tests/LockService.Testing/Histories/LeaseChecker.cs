@@ -1,28 +1,30 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>
-/// Leases: none ends before its holder's own deadline, which shows when somebody else has the lock or the holder is told that the lease is lost;
-/// none can be used any more once somebody else has the lock; and whoever waits gets the lock soon after the lease before him has run out.
-/// </summary>
+/// <summary>Checks lease expiry.</summary>
+/// <remarks>
+/// The checked properties:
+/// <list type="bullet">
+/// <item>No lease ends before its holder's deadline. An early end shows as a conflicting grant or as a 410 response.</item>
+/// <item>A lease cannot be renewed or released after a conflicting lease was granted.</item>
+/// <item>A waiter gets the lock soon after the previous lease expires. That delay is called the overshoot.</item>
+/// </list>
+/// </remarks>
 public static class LeaseChecker
 {
     private const int LeaseLost = 410;
 
-    /// <summary>
-    /// Whoever asks stands in the queue, and whoever hangs up has left it, within this, unless something is broken: what the service promises of waiters
-    /// whose callers have left.
-    /// </summary>
+    /// <summary>The time within which, without faults, a request joins the queue and a disconnected waiter leaves it.</summary>
     private static readonly TimeSpan s_queueing = TimeSpan.FromSeconds(1);
 
     /// <summary>Checks the leases of all locks.</summary>
-    /// <param name="history">What happened.</param>
-    /// <param name="mostOvershoot">How late a lease may end at most.</param>
+    /// <param name="history">The recorded operations.</param>
+    /// <param name="mostOvershoot">The maximum delay from a lease's expiry to the next grant.</param>
     public static CheckReport Check(LockHistory history, TimeSpan mostOvershoot) =>
         Check(history, _ => new OvershootLimit(mostOvershoot, AllowsForFaults: false));
 
-    /// <summary>Checks the leases of all locks, some of which may end later than others.</summary>
-    /// <param name="history">What happened.</param>
-    /// <param name="limit">How late a lease may end at most. Those that allow for faults are measured apart from the others.</param>
+    /// <summary>Checks the leases of all locks, with a separate overshoot limit for each expiry.</summary>
+    /// <param name="history">The recorded operations.</param>
+    /// <param name="limit">Returns the limit for an expired lease. Expiries affected by faults are reported in separate statistics.</param>
     public static CheckReport Check(LockHistory history, Func<RunOutLease, OvershootLimit> limit)
     {
         ArgumentNullException.ThrowIfNull(limit);
@@ -40,9 +42,9 @@ public static class LeaseChecker
         foreach (Tenure[] tenures in Tenure.ByLock(history))
         {
             ranOut += tenures.Count(tenure => tenure.Released is null);
-            violations.AddRange(tenures.SelectMany(EndedForItsHolder));
+            violations.AddRange(tenures.SelectMany(LostBeforeDeadline));
             violations.AddRange(UsedAfterwards(tenures));
-            foreach ((Tenure before, Tenure next) in Neighbours(tenures, tenure => tenure.CertainUntil))
+            foreach ((Tenure before, Tenure next) in ConflictingPairs(tenures, tenure => tenure.CertainUntil))
             {
                 TimeSpan early = before.CertainUntil - next.Grant.Completed;
                 if (early > TimeSpan.Zero)
@@ -82,7 +84,7 @@ public static class LeaseChecker
             Measure("faulty overshoot", faulty, figures);
         }
 
-        figures["perhaps behind others who left"] = behindOthers.Count;
+        figures["behind departed waiters"] = behindOthers.Count;
 
         return new CheckReport("leases", violations, figures);
     }
@@ -96,18 +98,18 @@ public static class LeaseChecker
         figures[$"{name} max ms"] = milliseconds.LastOrDefault();
     }
 
-    /// <summary>The holder was told that its lease is lost, before its deadline and although it had not released it.</summary>
-    private static IEnumerable<string> EndedForItsHolder(Tenure tenure) =>
-        from refused in tenure.Later
-        where refused.Status == LeaseLost && !tenure.MayBeReleasedBefore(refused)
-        let deadline = tenure.DeadlineWithout(refused)
-        where refused.Completed < deadline
-        select $"A lease was lost before its deadline, {deadline.TotalMilliseconds:F1} ms: {tenure.Grant}, then {refused}.";
+    /// <summary>Finds requests that got 410 (lease lost) before the lease's deadline, although the holder had not released it.</summary>
+    private static IEnumerable<string> LostBeforeDeadline(Tenure tenure) =>
+        from lost in tenure.Later
+        where lost.Status == LeaseLost && !tenure.MayBeReleasedBefore(lost)
+        let deadline = tenure.DeadlineWithout(lost)
+        where lost.Completed < deadline
+        select $"A lease was lost before its deadline, {deadline.TotalMilliseconds:F1} ms: {tenure.Grant}, then {lost}.";
 
-    /// <summary>Something was still done to a lease after somebody who conflicts with it was told that he has the lock.</summary>
+    /// <summary>Finds successful renewals and releases that were sent after a later, conflicting lease was granted.</summary>
     private static IEnumerable<string> UsedAfterwards(Tenure[] tenures)
     {
-        // From the last grant back to the first: the earliest answer to any later grant, and to any later exclusive one.
+        // Walk the grants backwards, tracking the earliest response among all later grants and among the later exclusive ones.
         Tenure? earliest = null;
         Tenure? earliestExclusive = null;
         foreach (Tenure tenure in tenures.Reverse())
@@ -115,7 +117,7 @@ public static class LeaseChecker
             Tenure? successor = tenure.Grant.Shared ? earliestExclusive : earliest;
             foreach (LockOperation done in tenure.Later.Where(o => o.Outcome == CallOutcome.Done && o.Invoked > successor?.Grant.Completed))
             {
-                yield return $"A lease was used after somebody else had the lock: {done} of {tenure.Grant}, after {successor!.Grant}.";
+                yield return $"A lease was used after the lock was granted to another client: {done} of {tenure.Grant}, after {successor!.Grant}.";
             }
 
             earliest = earliest is null || tenure.Grant.Completed < earliest.Grant.Completed ? tenure : earliest;
@@ -126,14 +128,14 @@ public static class LeaseChecker
         }
     }
 
-    /// <summary>Leases that ran out, each with the grant of somebody who waited already.</summary>
+    /// <summary>Pairs each expired lease with the next conflicting grant, if that client was already waiting at the expiry.</summary>
     private static IEnumerable<(Tenure Before, Tenure Next)> RanOutBefore(Tenure[] tenures) =>
-        Neighbours(tenures, tenure => tenure.LatestEnd ?? TimeSpan.MaxValue)
+        ConflictingPairs(tenures, tenure => tenure.LatestEnd ?? TimeSpan.MaxValue)
             .Where(pair => pair.Before.Released is null && pair.Before.LatestEnd is { } end && pair.Next.Grant.Invoked < end);
 
     /// <summary>
-    /// When the last one had left of those who gave up, but may have stood between the holder and this grant until then: from that moment on, and
-    /// not from the end of the lease, it was its turn.
+    /// Returns when the last unsuccessful waiter that may have been ahead of <paramref name="grant"/> left the queue. If that is after the
+    /// expiry, the overshoot is measured from then, because it was not this client's turn before.
     /// </summary>
     private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant) =>
         gaveUp
@@ -144,8 +146,8 @@ public static class LeaseChecker
             .DefaultIfEmpty(TimeSpan.MinValue)
             .Max();
 
-    /// <summary>Each grant with that one of its predecessors, among those that conflict with it, which ends last.</summary>
-    private static IEnumerable<(Tenure Before, Tenure Next)> Neighbours(Tenure[] tenures, Func<Tenure, TimeSpan> end)
+    /// <summary>Pairs each grant with the earlier conflicting grant that ends last.</summary>
+    private static IEnumerable<(Tenure Before, Tenure Next)> ConflictingPairs(Tenure[] tenures, Func<Tenure, TimeSpan> end)
     {
         Tenure? last = null;
         Tenure? lastExclusive = null;
@@ -162,13 +164,13 @@ public static class LeaseChecker
     }
 }
 
-/// <summary>A lease that ran out while somebody waited. Times are those of <see cref="LockHistory.Now"/>.</summary>
-/// <param name="End">When it ended at the latest, by its own terms.</param>
-/// <param name="Granted">When the next one had the lock.</param>
-/// <param name="Ttl">How long it was to last.</param>
+/// <summary>A lease that expired while another client was waiting. Times are those of <see cref="LockHistory.Now"/>.</summary>
+/// <param name="End">The latest time at which its TTL can have elapsed.</param>
+/// <param name="Granted">When the next holder received its grant.</param>
+/// <param name="Ttl">The lease's TTL.</param>
 public sealed record RunOutLease(TimeSpan End, TimeSpan Granted, TimeSpan Ttl);
 
-/// <summary>How late a lease may end.</summary>
-/// <param name="Most">From its end by its own terms to the next grant.</param>
-/// <param name="AllowsForFaults">Whether it is that long because of something that was broken then.</param>
+/// <summary>The permitted overshoot of one expired lease.</summary>
+/// <param name="Most">The maximum delay from the expiry to the next grant.</param>
+/// <param name="AllowsForFaults">Whether the limit was raised because a fault was active at the time.</param>
 public sealed record OvershootLimit(TimeSpan Most, bool AllowsForFaults);

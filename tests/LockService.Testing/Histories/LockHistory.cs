@@ -3,11 +3,10 @@ using System.Collections.Concurrent;
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// What clients did to locks and what they were told, recorded by one process on one monotonic clock. The checkers of this folder read it when
-/// all clients are done.
+/// Records lock operations and their results on one monotonic clock. The checkers read it after all clients have finished.
 /// </summary>
-/// <param name="start">When the history begins, a timestamp of the clock; now if left out.</param>
-/// <param name="clock">Times it; the system's if left out.</param>
+/// <param name="start">The clock timestamp that counts as time zero. Default: now.</param>
+/// <param name="clock">The time source. Default: the system clock.</param>
 public sealed class LockHistory(long? start = null, TimeProvider? clock = null)
 {
     private readonly ConcurrentQueue<LockOperation> _operations = new();
@@ -19,13 +18,13 @@ public sealed class LockHistory(long? start = null, TimeProvider? clock = null)
     /// <summary>The time since the history began.</summary>
     public TimeSpan Now => _clock.GetElapsedTime(_start);
 
-    /// <summary>What was recorded so far.</summary>
+    /// <summary>The operations recorded so far.</summary>
     public IReadOnlyList<LockOperation> Operations => [.. _operations];
 
-    /// <summary>The queues that were seen so far.</summary>
+    /// <summary>The queue observations recorded so far.</summary>
     public IReadOnlyList<QueueSighting> Sightings => [.. _sightings];
 
-    /// <summary>Records an operation that is complete; from any thread.</summary>
+    /// <summary>Records a finished operation. Thread-safe.</summary>
     public void Add(LockOperation operation)
     {
         _operations.Enqueue(operation);
@@ -35,106 +34,103 @@ public sealed class LockHistory(long? start = null, TimeProvider? clock = null)
         }
     }
 
-    /// <summary>With which priority a caller has asked.</summary>
+    /// <summary>The priority with which a client requested its lock.</summary>
     internal int PriorityOf(string owner) => _priorities.GetValueOrDefault(owner);
 
-    /// <summary>Records a read of a lock's state; from any thread.</summary>
+    /// <summary>Records an observation of a lock's queue. Thread-safe.</summary>
     public void Add(QueueSighting sighting) => _sightings.Enqueue(sighting);
 }
 
-/// <summary>What a client asks of a lock.</summary>
+/// <summary>The operations on a lock.</summary>
 public enum LockCall
 {
-    /// <summary>Acquire.</summary>
     Acquire,
 
-    /// <summary>Renew.</summary>
     Renew,
 
-    /// <summary>Release.</summary>
     Release,
 }
 
-/// <summary>What is known of an operation when it is over.</summary>
+/// <summary>What a client knows about the effect of a finished operation.</summary>
 public enum CallOutcome
 {
-    /// <summary>2xx: it happened.</summary>
+    /// <summary>The operation was applied (2xx).</summary>
     Done,
 
-    /// <summary>4xx and 503: it did not, and never will.</summary>
-    Refused,
+    /// <summary>The operation was not applied and never will be (4xx or 503).</summary>
+    Rejected,
 
-    /// <summary>504, a broken connection, a client that hung up: nobody knows.</summary>
+    /// <summary>The operation may or may not be applied (504, a broken connection, or a client that disconnected).</summary>
     Unknown,
 }
 
 /// <summary>One operation of one client. Times are those of <see cref="LockHistory.Now"/>.</summary>
 public sealed record LockOperation
 {
-    /// <summary>What was asked.</summary>
+    /// <summary>The type of operation.</summary>
     public required LockCall Call { get; init; }
 
     /// <summary>The lock's name.</summary>
     public required string Lock { get; init; }
 
-    /// <summary>When it was sent first.</summary>
+    /// <summary>When the first attempt was sent.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When its last repetition under the same key was sent; null if it was sent once.</summary>
+    /// <summary>When the last retry with the same idempotency key was sent, or null if there was no retry.</summary>
     public TimeSpan? Repeated { get; init; }
 
-    /// <summary>When the answer was there, or the client knew that there would be none.</summary>
+    /// <summary>When the response arrived or the request failed.</summary>
     public required TimeSpan Completed { get; init; }
 
-    /// <summary>When the client hung up; null if it waited for the answer.</summary>
+    /// <summary>When the client deliberately disconnected, or null if it waited for the response.</summary>
     public TimeSpan? HungUp { get; init; }
 
-    /// <summary>What the answer tells.</summary>
+    /// <summary>Whether the operation took effect, according to its response.</summary>
     public required CallOutcome Outcome { get; init; }
 
-    /// <summary>The status code; 0 without an answer.</summary>
+    /// <summary>The HTTP status code, or 0 if there was no response.</summary>
     public int Status { get; init; }
 
-    /// <summary>The number of the service's instance that was asked.</summary>
+    /// <summary>The index of the instance that the request was sent to.</summary>
     public int Instance { get; init; }
 
-    /// <summary>Who asked; of acquisitions, a name that no other operation has.</summary>
+    /// <summary>The client's name, which is unique for every acquire.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>Of acquisitions: shared instead of exclusive.</summary>
+    /// <summary>Whether an acquire requested shared mode.</summary>
     public bool Shared { get; init; }
 
-    /// <summary>Of acquisitions: how long it was to wait.</summary>
+    /// <summary>The maximum wait of an acquire (<c>waitMs</c>).</summary>
     public TimeSpan Wait { get; init; }
 
-    /// <summary>Of acquisitions: the highest is served first.</summary>
+    /// <summary>The priority of an acquire. Higher priorities are served first.</summary>
     public int Priority { get; init; }
 
-    /// <summary>Of acquisitions: for how long after the grant nobody else is to get the lock, although it was released.</summary>
+    /// <summary>The minimum hold time of an acquire: how long the lock stays unavailable after the grant, even if it is released.</summary>
     public TimeSpan MinHold { get; init; }
 
-    /// <summary>The lease asked for; of what was done, the lease given.</summary>
+    /// <summary>The granted TTL if the operation succeeded, otherwise the requested TTL.</summary>
     public TimeSpan Ttl { get; init; }
 
-    /// <summary>The answer's <c>waitedMs</c>.</summary>
+    /// <summary>The response's <c>waitedMs</c>.</summary>
     public TimeSpan Waited { get; init; }
 
-    /// <summary>The lease it is about, or was given.</summary>
+    /// <summary>The id of the lease that was granted, renewed or released.</summary>
     public string LeaseId { get; init; } = "";
 
-    /// <summary>The answer's fencing token.</summary>
+    /// <summary>The response's fencing token.</summary>
     public long Token { get; init; }
 
-    /// <summary>Of a semaphore, how many permits it is about; 0 for locks.</summary>
+    /// <summary>The number of semaphore permits, or 0 for a lock.</summary>
     public int Permits { get; init; }
 
-    /// <summary>Of a pool, the members that were given.</summary>
+    /// <summary>The pool members that were granted, if the semaphore is a pool.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
 
-    /// <summary>From when the lease counts.</summary>
+    /// <summary>When the last attempt was sent. The client counts its lease from this time.</summary>
     public TimeSpan Sent => Repeated ?? Invoked;
 
-    /// <summary>Until when a client that was given this answer counts on its lease.</summary>
+    /// <summary>The time until which the client may rely on the lease.</summary>
     public TimeSpan Deadline => Sent + Waited + Ttl;
 
     /// <inheritdoc/>
@@ -144,9 +140,9 @@ public sealed record LockOperation
         + (HungUp is { } hungUp ? $", hung up at {hungUp.TotalMilliseconds:F1} ms" : "");
 }
 
-/// <summary>A read of a lock's state, with those who wait in their order.</summary>
+/// <summary>One observation of a lock's queue of waiters.</summary>
 /// <param name="Lock">The lock's name.</param>
-/// <param name="Invoked">When it was asked for.</param>
-/// <param name="Completed">When the answer was there.</param>
-/// <param name="Waiters">The owners of the waiters, the first one first.</param>
+/// <param name="Invoked">When the read was sent.</param>
+/// <param name="Completed">When the response arrived.</param>
+/// <param name="Waiters">The waiters' owners, in queue order.</param>
 public sealed record QueueSighting(string Lock, TimeSpan Invoked, TimeSpan Completed, IReadOnlyList<string> Waiters);

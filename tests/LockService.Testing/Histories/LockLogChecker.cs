@@ -1,15 +1,16 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>
-/// The second witness: what ZooKeeper's own log says of the locks, in the order of its transactions. Nobody gets a lock that another one has unless both share it, or
-/// before one who came earlier; the nodes of leases are those of the holders; and every grant that a client was told of is such a transaction.
-/// </summary>
+/// <summary>Checks locks against ZooKeeper's transaction log, which is evidence independent of the clients' history.</summary>
+/// <remarks>
+/// In log order, holders must never conflict, no grant may overtake an earlier waiter, the lease znodes must match the holders, and every
+/// grant that a client received must correspond to a transaction.
+/// </remarks>
 public static class LockLogChecker
 {
     /// <summary>Checks all locks, or all elections.</summary>
-    /// <param name="transactions">The log, in order.</param>
-    /// <param name="parent">The node above the locks.</param>
-    /// <param name="history">What clients were told.</param>
+    /// <param name="transactions">The log, in zxid order.</param>
+    /// <param name="parent">The parent znode of the locks or elections.</param>
+    /// <param name="history">The clients' history.</param>
     public static CheckReport Check(IEnumerable<LoggedTransaction> transactions, string parent, LockHistory history)
     {
         ArgumentNullException.ThrowIfNull(transactions);
@@ -38,7 +39,7 @@ public static class LockLogChecker
         violations.AddRange(
             history
                 .Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
-                .Select(told => $"No transaction of ZooKeeper is this grant: {told}.")
+                .Select(grant => $"This grant matches no ZooKeeper transaction: {grant}.")
         );
         return new CheckReport(
             "log",

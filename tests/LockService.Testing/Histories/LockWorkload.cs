@@ -2,22 +2,22 @@ using System.Collections.Immutable;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>How many clients do what to how many locks.</summary>
+/// <summary>The parameters of a <see cref="LockWorkload"/>.</summary>
 public sealed record LockLoad
 {
-    /// <summary>Clients. Default 60.</summary>
+    /// <summary>The number of clients that acquire locks. Default 60.</summary>
     public int Workers { get; init; } = 60;
 
-    /// <summary>Clients who look at queues. Default 3.</summary>
+    /// <summary>The number of clients that poll the locks' queues. Default 3.</summary>
     public int Onlookers { get; init; } = 3;
 
-    /// <summary>How long an onlooker looks away, in milliseconds. Default 5.</summary>
+    /// <summary>The delay between those polls, in milliseconds. Default 5.</summary>
     public int LooksEveryMs { get; init; } = 5;
 
-    /// <summary>Locks. Default 20.</summary>
+    /// <summary>The number of locks. Default 20.</summary>
     public int Locks { get; init; } = 20;
 
-    /// <summary>What their names begin with, and those of their callers. Default "lock".</summary>
+    /// <summary>The prefix of lock and client names. Default "lock".</summary>
     public string Prefix { get; init; } = "lock";
 
     /// <summary>The shortest lease, in milliseconds. Default 500.</summary>
@@ -26,27 +26,28 @@ public sealed record LockLoad
     /// <summary>The longest lease, in milliseconds. Default 1,500.</summary>
     public int LongestTtlMs { get; init; } = 1_500;
 
-    /// <summary>How many of a hundred holders renew their leases for a while. Default 8.</summary>
+    /// <summary>The percentage of holders that renew a few times. Default 8.</summary>
     public int Renewing { get; init; } = 8;
 
-    /// <summary>How many of a hundred holders renew twice at the same time. Default 5.</summary>
+    /// <summary>The percentage of holders that send two concurrent renewals. Default 5.</summary>
     public int RenewingTwice { get; init; } = 5;
 
-    /// <summary>How many of a hundred holders come back when their leases are over. Default 6.</summary>
+    /// <summary>The percentage of holders that stall until after their lease has expired. Default 6.</summary>
     public int Late { get; init; } = 6;
 
-    /// <summary>How many of a hundred holders never release. Default 6.</summary>
+    /// <summary>The percentage of holders that never release. Default 6.</summary>
     public int Vanishing { get; init; } = 6;
 }
 
 /// <summary>
-/// Clients of all manners on a few locks: in both modes, with and without waiting, who hang up, come back under the same key, renew through other
-/// instances and at the same time, forget to renew, and write and release when it is too late. What they do follows from the seed; when, does not.
+/// Runs well-behaved and misbehaving clients against a few locks. They use both modes, wait or do not, disconnect, retry with an
+/// idempotency key, renew concurrently through other instances, let leases expire, and write and release too late. The seed determines
+/// their choices but not the timing.
 /// </summary>
-/// <param name="caller">The way to the instances.</param>
-/// <param name="history">Where everything is recorded.</param>
-/// <param name="load">How much of it.</param>
-/// <param name="seed">Decides who does what.</param>
+/// <param name="caller">Sends the requests to the instances.</param>
+/// <param name="history">Receives the recorded operations.</param>
+/// <param name="load">The size and mix of the workload.</param>
+/// <param name="seed">The seed for the clients' random choices.</param>
 public sealed class LockWorkload(ServiceCaller caller, LockHistory history, LockLoad load, int seed)
 {
     private readonly RecordingClient _client = new(caller, history, $"{load.Prefix}-caller");
@@ -58,21 +59,21 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
     /// <summary>The names of the locks.</summary>
     public IEnumerable<string> Names => Enumerable.Range(0, load.Locks).Select(Name);
 
-    /// <summary>What the fenced stores lost.</summary>
+    /// <summary>The violations in the fenced stores. Must be empty.</summary>
     public IEnumerable<string> Lost => _fenced.SelectMany(store => store.Violations());
 
-    /// <summary>What stores without a fence lost that were used in the same way.</summary>
+    /// <summary>The violations in the unfenced control stores, which received the same writes.</summary>
     public IEnumerable<string> LostWithoutFence => _unfenced.SelectMany(store => store.Violations());
 
-    /// <summary>Writes that the fenced stores acknowledged.</summary>
+    /// <summary>The number of writes that the fenced stores acknowledged.</summary>
     public int Acknowledged => _fenced.Sum(store => store.Acknowledged);
 
-    /// <summary>Runs until about so many operations are done.</summary>
+    /// <summary>Runs until about <paramref name="operations"/> operations have been issued.</summary>
     public Task RunAsync(int operations) => RunAsync(() => Volatile.Read(ref _done) >= operations);
 
-    /// <summary>Runs until it is told to stop, and then until every operation is settled that can be.</summary>
-    /// <param name="stop">When to begin nothing new.</param>
-    /// <param name="giveUp">When to leave open what could not be settled until then.</param>
+    /// <summary>Runs until cancelled, and then waits for the outstanding operations.</summary>
+    /// <param name="stop">Stops clients from starting new operations.</param>
+    /// <param name="giveUp">Stops the retries of outstanding operations, whose outcome then stays unknown.</param>
     public Task RunAsync(CancellationToken stop, CancellationToken giveUp)
     {
         _giveUp = giveUp;
@@ -150,7 +151,7 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
         }
         else if ((manner -= load.Late) < 0)
         {
-            // Long enough for others to get the lock and write, also where leases end late since the machine is busy.
+            // Stall long enough for other clients to get the lock and write, even if a busy machine expires the lease late.
             await PauseAsync(grant.Deadline - history.Now + Between(random, 0, 3_000));
         }
         else if ((manner - load.Vanishing) < 0)
@@ -205,7 +206,7 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
         }
     }
 
-    /// <summary>The first ones are in demand.</summary>
+    /// <summary>Picks a random lock, with a bias towards low numbers so that some locks are heavily contended.</summary>
     private int NextLock(Random random) => Math.Min(random.Next(load.Locks), random.Next(load.Locks));
 
     private string Name(int number) => $"{load.Prefix}-{number}";

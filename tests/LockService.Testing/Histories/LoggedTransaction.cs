@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
-using LockService.Node.Moving;
+using LockService.EmbeddedStore.Backup;
 using LockService.ZooKeeper.Protocol;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>A transaction as ZooKeeper has logged it.</summary>
-/// <param name="Zxid">Its number.</param>
-/// <param name="Changes">What it writes and deletes, in order.</param>
+/// <summary>A transaction from ZooKeeper's transaction log.</summary>
+/// <param name="Zxid">The transaction's zxid.</param>
+/// <param name="Changes">The znodes that it writes or deletes, in order.</param>
 public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Changes)
 {
     private const int Create = 1;
@@ -50,7 +50,7 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
             at += sizeof(long) + sizeof(int);
             if (at + length >= bytes.Length || bytes[at + length] != (byte)'B' || checksum != Adler32.Of(bytes.AsSpan(at, length)))
             {
-                // The server was killed while it wrote this one; it goes on in another file.
+                // A torn write: the server was killed while writing this entry. After the restart it continues in a new file.
                 break;
             }
 
@@ -79,7 +79,7 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
         switch (type)
         {
             case Create or Create2 or CreateContainer or CreateTtl or SetData:
-                // They all begin with the path and the data.
+                // All of these records begin with the path and the data.
                 changes.Add(new LoggedChange(reader.ReadString(), reader.ReadString()));
                 break;
             case Delete or DeleteContainer:
@@ -97,7 +97,8 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
 
     private static List<LoggedChange> ReadMulti(ref JuteReader reader)
     {
-        // MultiTxn: vector<Txn>, each int type, buffer data. One error among them means that none was applied, although those before it are there as if they were.
+        // MultiTxn: vector<Txn>, each int type, buffer data. If any entry is an error, nothing was applied, even though the entries before
+        // it are logged as normal writes.
         var changes = new List<LoggedChange>();
         bool failed = false;
         for (int left = reader.ReadCount(2 * sizeof(int)); left > 0; left--)
@@ -112,7 +113,7 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
     }
 }
 
-/// <summary>One node that a transaction writes or deletes.</summary>
-/// <param name="Path">The node.</param>
-/// <param name="Data">What is in it now, as text; null if it is deleted.</param>
+/// <summary>A write or delete of one znode in a logged transaction.</summary>
+/// <param name="Path">The znode's path.</param>
+/// <param name="Data">The new data as text, or null for a delete.</param>
 public sealed record LoggedChange(string Path, string? Data);

@@ -1,11 +1,14 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>Locks with a minimum hold: after a release nobody gets them until that long after their grant, whatever happens to instances meanwhile.</summary>
+/// <summary>
+/// Checks minimum hold times: a lock that is released early must not be granted again until its minimum hold time has elapsed, even if
+/// instances fail.
+/// </summary>
 public static class MinHoldChecker
 {
     /// <summary>Checks all exclusive grants that were released.</summary>
-    /// <param name="history">What happened.</param>
-    /// <param name="inexact">By how much clocks may be wrong in such a time.</param>
+    /// <param name="history">The recorded operations.</param>
+    /// <param name="inexact">The tolerance for clock error.</param>
     public static CheckReport Check(LockHistory history, TimeSpan inexact)
     {
         ArgumentNullException.ThrowIfNull(history);

@@ -1,18 +1,21 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>
-/// Values that one caller computes for all: one at a time computes, and none while there is a good value. Whoever's lease is over publishes nothing.
-/// What is read was published, and was neither replaced nor removed before.
-/// </summary>
-/// <param name="turns">The turns to compute.</param>
-/// <param name="reads">What callers were given.</param>
-/// <param name="removals">Removals, those included of which nobody knows.</param>
+/// <summary>Checks <c>once</c> values, which one client (the loader) computes for all. A turn is a loader's lease.</summary>
+/// <remarks>
+/// Only one client may compute a value at a time, and none while a fresh value exists. A loader whose lease has ended must not publish.
+/// Every value that is read must have been published, and not replaced or removed before the read.
+/// </remarks>
+/// <param name="turns">The loaders' turns.</param>
+/// <param name="reads">The values that clients received.</param>
+/// <param name="removals">The removals, including those with an unknown outcome.</param>
 public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<ValueRead> reads, IReadOnlyList<ValueRemoval> removals)
 {
     /// <summary>Checks all values.</summary>
-    /// <param name="drift">By how much instances' clocks may be wrong.</param>
-    /// <param name="early">How much too early a value may be taken for old.</param>
-    /// <param name="late">How much too late; null if that is not to be checked, since time may have stood still.</param>
+    /// <param name="drift">The maximum rate error of the instances' clocks, as a fraction.</param>
+    /// <param name="early">The tolerance for a value that expires early.</param>
+    /// <param name="late">
+    /// The tolerance for a value that expires late, or null to skip this check because faults may have stopped the shared clock.
+    /// </param>
     public CheckReport Check(double drift, TimeSpan early, TimeSpan? late)
     {
         var violations = new List<string>();
@@ -22,13 +25,13 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
             violations.AddRange(Together(here));
             violations.AddRange(
                 here.Where(turn => turn.Outcome == CallOutcome.Done && turn.Value is not null && SuccessorOf(turn) is not null)
-                    .Select(turn => $"It published after its lease: {turn}. The next one was {SuccessorOf(turn)}.")
+                    .Select(turn => $"A loader published after its lease had ended: {turn}. The next turn was {SuccessorOf(turn)}.")
             );
             violations.AddRange(
                 from turn in here
                 from value in here
                 where IsNeedless(turn, value, drift, early)
-                select $"It was to compute although there was a good value: {turn}. That was of {value}."
+                select $"A turn was granted although a fresh value existed: {turn}. The value came from {value}."
             );
         }
 
@@ -43,14 +46,14 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
         {
             if (last is not null && EndOf(last) > turn.Granted)
             {
-                yield return $"Two compute at once: {last}; {turn}.";
+                yield return $"Two turns overlap: {last}; {turn}.";
             }
 
             last = last is null || EndOf(turn) > EndOf(last) ? turn : last;
         }
     }
 
-    /// <summary>A removal ends the turn of whoever computes.</summary>
+    /// <summary>The time until which the loader certainly held its turn. A removal of the value ends the turn early.</summary>
     private TimeSpan EndOf(LoaderTurn turn) =>
         removals
             .Where(removal => removal.Key == turn.Key && !(removal.Completed < turn.Invoked))
@@ -58,11 +61,14 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
             .Append(turn.Until)
             .Min();
 
-    /// <summary>Whoever had the next turn before the value was sent; null if there was nobody.</summary>
+    /// <summary>Returns a later turn that was granted before this loader sent its value, or null.</summary>
     private LoaderTurn? SuccessorOf(LoaderTurn turn) =>
         turns.FirstOrDefault(next => next.Key == turn.Key && next.Token > turn.Token && next.Granted < turn.PublishInvoked);
 
-    /// <summary>Whoever has a later turn got it when the value was there: it is published in the transaction that ends the turn before.</summary>
+    /// <summary>
+    /// Whether <paramref name="turn"/> was granted while the value from the earlier turn <paramref name="value"/> was still fresh. A value
+    /// is published in the transaction that ends its turn, so it exists before any later turn begins.
+    /// </summary>
     private bool IsNeedless(LoaderTurn turn, LoaderTurn value, double drift, TimeSpan early) =>
         value is { Value: not null, Outcome: CallOutcome.Done }
         && value.Token < turn.Token
@@ -74,24 +80,25 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
             removal.Key == value.Key && removal.Invoked < turn.Granted && !(removal.Completed < value.PublishInvoked)
         );
 
-    /// <returns>Null if it is in order.</returns>
+    /// <returns>The violation, or null if the read is valid.</returns>
     private string? Fault(ValueRead read, double drift, TimeSpan? late)
     {
         LoaderTurn? source = turns.FirstOrDefault(turn => turn.Key == read.Key && turn.Value == read.Value);
         string? fault =
-            source is null || source.Outcome == CallOutcome.Refused || source.PublishInvoked > read.Completed ? "It was never published"
-            : SuccessorOf(source) is not null ? "It was published after its lease"
+            source is null || source.Outcome == CallOutcome.Rejected || source.PublishInvoked > read.Completed
+                ? "The value was never published"
+            : SuccessorOf(source) is not null ? "The value was published after its lease had ended"
             : turns.Any(next =>
                 next.Key == read.Key
                 && next is { Value: not null, Outcome: CallOutcome.Done }
                 && next.Token > source.Token
                 && next.PublishCompleted < read.Invoked
             )
-                ? "It had been replaced"
+                ? "The value had been replaced"
             : removals.Any(removal => removal.Key == read.Key && removal.Invoked > source.Granted && removal.Completed < read.Invoked)
-                ? "It had been removed"
+                ? "The value had been removed"
             : source.Outcome == CallOutcome.Done && read.Invoked - source.PublishCompleted > (source.Keep * (1 + (2 * drift))) + late
-                ? "It was too old"
+                ? "The value had expired"
             : null;
         return fault is null ? null : $"{fault}: {read}, of {source}.";
     }

@@ -1,36 +1,36 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>A caller's turn to compute a value. Times are on one monotonic clock.</summary>
+/// <summary>One client's lease to compute a <c>once</c> value. Times are on one monotonic clock.</summary>
 public sealed record LoaderTurn
 {
     /// <summary>The value's key.</summary>
     public required string Key { get; init; }
 
-    /// <summary>The fencing token of its lease.</summary>
+    /// <summary>The lease's fencing token.</summary>
     public required long Token { get; init; }
 
-    /// <summary>When the turn was asked for.</summary>
+    /// <summary>When the request was sent.</summary>
     public required TimeSpan Invoked { get; init; }
 
-    /// <summary>When the caller heard that it was its turn.</summary>
+    /// <summary>When the client received the lease.</summary>
     public required TimeSpan Granted { get; init; }
 
-    /// <summary>Until when the lease was held for certain, unless the value was removed.</summary>
+    /// <summary>The time until which the client certainly held the lease, unless the value was removed.</summary>
     public required TimeSpan Until { get; init; }
 
-    /// <summary>What was published, or sent to be; no two the same. Null if nothing was.</summary>
+    /// <summary>The unique value that the client tried to publish, or null if it did not try.</summary>
     public string? Value { get; init; }
 
-    /// <summary>What became of that.</summary>
+    /// <summary>The outcome of the publish request.</summary>
     public CallOutcome Outcome { get; init; }
 
-    /// <summary>When it was sent first.</summary>
+    /// <summary>When the publish request was first sent.</summary>
     public TimeSpan PublishInvoked { get; init; }
 
-    /// <summary>When its last answer was there.</summary>
+    /// <summary>When its last response arrived.</summary>
     public TimeSpan PublishCompleted { get; init; }
 
-    /// <summary>How long the value was to be good.</summary>
+    /// <summary>How long the value was to stay fresh.</summary>
     public TimeSpan Keep { get; init; }
 
     /// <inheritdoc/>
@@ -39,11 +39,11 @@ public sealed record LoaderTurn
         + $"{PublishInvoked.TotalMilliseconds:F1} to {PublishCompleted.TotalMilliseconds:F1} ms for {Keep.TotalMilliseconds:F0} ms: {Outcome}";
 }
 
-/// <summary>A value that a caller was given.</summary>
+/// <summary>A read that returned a <c>once</c> value.</summary>
 public sealed record ValueRead(string Key, string Value, TimeSpan Invoked, TimeSpan Completed);
 
-/// <summary>A removal of a value.</summary>
-/// <param name="Key">Whose.</param>
-/// <param name="Invoked">When it was sent.</param>
-/// <param name="Completed">When it was done; null if nobody knows.</param>
+/// <summary>A request to remove a <c>once</c> value.</summary>
+/// <param name="Key">The value's key.</param>
+/// <param name="Invoked">When the request was sent.</param>
+/// <param name="Completed">When it completed, or null if its outcome is unknown.</param>
 public sealed record ValueRemoval(string Key, TimeSpan Invoked, TimeSpan? Completed);

@@ -1,14 +1,14 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Semaphores as clients see them: at each grant no more permits are out than there are, counting only holders who were entitled to theirs before and after it;
-/// and no member of a pool is out twice.
+/// Checks semaphores from the clients' point of view. At each grant, the permits of all clients that certainly still hold theirs must not
+/// exceed the limit, and no pool member may be held twice.
 /// </summary>
 public static class PermitChecker
 {
     /// <summary>Checks the grants of all semaphores.</summary>
-    /// <param name="history">What happened; operations have permits.</param>
-    /// <param name="changes">What was set.</param>
+    /// <param name="history">The recorded operations, with <see cref="LockOperation.Permits"/> set.</param>
+    /// <param name="changes">The changes to the semaphores' limits.</param>
     public static CheckReport Check(LockHistory history, IEnumerable<PermitChange> changes)
     {
         ArgumentNullException.ThrowIfNull(history);
@@ -35,7 +35,7 @@ public static class PermitChecker
         return new CheckReport(
             "permits",
             violations,
-            new Dictionary<string, double> { ["grants"] = grants, ["most holders at once"] = most }
+            new Dictionary<string, double> { ["grants"] = grants, ["max concurrent holders"] = most }
         );
     }
 
@@ -48,7 +48,7 @@ public static class PermitChecker
 
         if (!allowed.Any(change => IsWithin(grant, others, change)))
         {
-            yield return $"{others.Sum(other => other.Permits)} permits were out beside {grant}, and there were {string.Join(" or ", allowed.Select(change => change.Limit))}.";
+            yield return $"{others.Sum(other => other.Permits)} permits were held in addition to {grant}, but the limit was {string.Join(" or ", allowed.Select(change => change.Limit))}.";
         }
     }
 

@@ -1,14 +1,14 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>A change of how many permits a semaphore has, or which. Times are those of <see cref="LockHistory.Now"/>.</summary>
-/// <param name="Semaphore">Its name.</param>
-/// <param name="Invoked">When it was asked for.</param>
-/// <param name="Limit">How many.</param>
-/// <param name="Members">Of a pool, which.</param>
-/// <param name="Version">The transaction that did it; null if nobody knows whether it was done.</param>
+/// <summary>A change to a semaphore's limit or pool members. Times are those of <see cref="LockHistory.Now"/>.</summary>
+/// <param name="Semaphore">The semaphore's name.</param>
+/// <param name="Invoked">When the request was sent.</param>
+/// <param name="Limit">The new number of permits.</param>
+/// <param name="Members">The new pool members, or null if the semaphore is not a pool.</param>
+/// <param name="Version">The zxid of the change, or null if its outcome is unknown.</param>
 public sealed record PermitChange(string Semaphore, TimeSpan Invoked, int Limit, IReadOnlyList<string>? Members, long? Version);
 
-/// <summary>What was in force when.</summary>
+/// <summary>Looks up which semaphore limits may have applied to a grant.</summary>
 internal sealed class PermitLimits(IEnumerable<PermitChange> changes)
 {
     private readonly ILookup<string, PermitChange> _changes = changes
@@ -16,8 +16,8 @@ internal sealed class PermitLimits(IEnumerable<PermitChange> changes)
         .ToLookup(change => change.Semaphore);
 
     /// <summary>
-    /// What a grant of a transaction may rest on: the last change before it; one in the same transaction, which may come behind it; and those of which nobody
-    /// knows whether they were done.
+    /// Returns the limits that may have applied to the grant with zxid <paramref name="token"/>: the last earlier change, any change in the
+    /// same transaction, and every change with an unknown outcome.
     /// </summary>
     internal IReadOnlyList<PermitChange> At(string semaphore, long token)
     {

@@ -1,16 +1,16 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// The second witness for semaphores: what ZooKeeper's own log says. Nobody gets permits when there are fewer than all holders have then, nor before one who came
-/// earlier, so that no small request overtakes a large one; and no two holders have one member of a pool.
+/// Checks semaphores against ZooKeeper's transaction log. No grant may exceed the limit, no grant may overtake an earlier waiter (not even
+/// a small request a large one), and no pool member may be held twice.
 /// </summary>
 public static class PermitLogChecker
 {
     /// <summary>Checks all semaphores.</summary>
-    /// <param name="transactions">The log, in order.</param>
-    /// <param name="parent">The node above the semaphores.</param>
-    /// <param name="history">What clients were told.</param>
-    /// <param name="changes">What was set.</param>
+    /// <param name="transactions">The log, in zxid order.</param>
+    /// <param name="parent">The parent znode of the semaphores.</param>
+    /// <param name="history">The clients' history.</param>
+    /// <param name="changes">The changes to the semaphores' limits.</param>
     public static CheckReport Check(
         IEnumerable<LoggedTransaction> transactions,
         string parent,
@@ -49,19 +49,21 @@ public static class PermitLogChecker
                 step.After.Holders.SelectMany(one => one.Members ?? [])
                     .GroupBy(member => member)
                     .Where(same => same.Count() > 1)
-                    .Select(same => step.Tell($"several have {same.Key}"))
+                    .Select(same => step.Tell($"{same.Key} has several holders"))
             );
         }
 
         violations.AddRange(
             history
                 .Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
-                .Select(told => $"No transaction of ZooKeeper is this grant: {told}.")
+                .Select(grant => $"This grant matches no ZooKeeper transaction: {grant}.")
         );
         return new CheckReport("permit log", violations, new Dictionary<string, double> { ["grants"] = holders });
     }
 
-    /// <summary>Of a pool count the members: one that was taken out of it while it was held keeps none of the others from being granted.</summary>
+    /// <summary>
+    /// Counts the permits held against the limit. For a pool, a held member that has been removed from the pool does not count.
+    /// </summary>
     private static long Held(IEnumerable<LoggedHolder> holders, PermitChange change) =>
         change.Members is { } members
             ? holders.SelectMany(one => one.Members ?? []).Count(members.Contains)

@@ -3,17 +3,17 @@ using System.Text.Json;
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// What ZooKeeper's own log says of everything of one kind that leases are on: whom each transaction granted a lease, and who was there before and after it.
+/// Replays ZooKeeper's transaction log to reconstruct the holders and waiters of locks, semaphores or elections after each transaction.
 /// </summary>
 internal static class QueueLog
 {
-    /// <summary>The children of a queue that has no holder: they are no leases.</summary>
+    /// <summary>The name prefixes of placeholder znodes, which a resource has while it has no holder. They are not leases.</summary>
     private static readonly string[] s_keepers = ["waiting-", "kept-"];
 
-    /// <summary>Goes through the log.</summary>
-    /// <param name="transactions">The log, in order.</param>
-    /// <param name="parent">The node above the queues.</param>
-    /// <returns>For each transaction, the queues that it changed.</returns>
+    /// <summary>Replays the log.</summary>
+    /// <param name="transactions">The log, in zxid order.</param>
+    /// <param name="parent">The parent znode of the resources.</param>
+    /// <returns>One step for each transaction and each resource that it changed.</returns>
     internal static IEnumerable<QueueStep> Read(IEnumerable<LoggedTransaction> transactions, string parent)
     {
         var queues = new Dictionary<string, LoggedQueue>();
@@ -46,30 +46,32 @@ internal static class QueueLog
     }
 }
 
-/// <summary>What a transaction made of a queue.</summary>
-/// <param name="Zxid">The transaction.</param>
-/// <param name="Name">What the queue is for.</param>
-/// <param name="Before">The queue before it.</param>
-/// <param name="After">The queue behind it.</param>
-/// <param name="Leases">The nodes of leases that are there behind it, each with the transaction that created it.</param>
+/// <summary>The change that one transaction made to one resource's holders and waiters.</summary>
+/// <param name="Zxid">The transaction's zxid.</param>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Before">The state before the transaction.</param>
+/// <param name="After">The state after the transaction.</param>
+/// <param name="Leases">The lease znodes that exist after the transaction, each with the zxid that created it.</param>
 internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, LoggedQueue After, IReadOnlyDictionary<string, long> Leases)
 {
-    /// <summary>Who got a lease in this transaction.</summary>
+    /// <summary>The holders that were granted a lease in this transaction.</summary>
     internal IEnumerable<LoggedHolder> Granted =>
         After.Holders.Where(one => !one.IsDelay && Before.Holders.All(other => other.Node != one.Node));
 
-    /// <summary>What must never be so, whatever the leases are on.</summary>
-    /// <param name="history">Tells with which priority holders have asked.</param>
+    /// <summary>
+    /// Checks the invariants common to all leased resources: lease znodes match the holders, and grants are in FIFO order.
+    /// </summary>
+    /// <param name="history">Supplies the priority with which each holder made its request.</param>
     internal IEnumerable<string> Faults(LockHistory history)
     {
         foreach (LoggedHolder holder in After.Holders.Where(one => Leases.GetValueOrDefault(one.Node) != one.Token))
         {
-            yield return Tell($"{holder} is a holder without a lease that begins with its token");
+            yield return Tell($"{holder} is a holder, but has no lease znode created by the transaction of its token");
         }
 
         foreach (string stray in Leases.Keys.Except(After.Holders.Select(one => one.Node)))
         {
-            yield return Tell($"{stray} is a lease of which the queue does not know");
+            yield return Tell($"the lease znode {stray} has no holder");
         }
 
         foreach (LoggedHolder holder in Granted)
@@ -84,9 +86,13 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     internal string Tell(string fault) => $"Transaction {Zxid}, {Name}: {fault}.";
 
     /// <summary>
-    /// Those who came before the holder and still wait, although their callers are there and have no lower priority. One that waits for several resources and whose turn has come here lets
-    /// others have a lease that goes with its own. One that asks again has its first place, too: both bear its name.
+    /// Returns the waiters that the new holder wrongly overtook: they were ahead of it, still wait, and have at least its priority.
     /// </summary>
+    /// <remarks>
+    /// Overtaking is allowed if the previous holder named its successor, if the waiter is paused, or if both are shared and the waiter is a
+    /// multi-lock request that waits for other locks. A client that retried can have two entries with the same owner; its first position
+    /// counts.
+    /// </remarks>
     private IEnumerable<LoggedWaiter> PassedBy(LoggedHolder holder, int priority)
     {
         LoggedWaiter? former = Before.Waiters.FirstOrDefault(one =>
@@ -106,7 +112,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     }
 }
 
-/// <summary>The data of a resource's node.</summary>
+/// <summary>The holders and waiters stored in a resource's znode.</summary>
 internal sealed record LoggedQueue
 {
     internal static readonly LoggedQueue Empty = new();
@@ -117,7 +123,7 @@ internal sealed record LoggedQueue
 
     public IReadOnlyList<LoggedWaiter> Waiters { get; init; } = [];
 
-    /// <summary>Reads what a transaction wrote; null if it deleted the node.</summary>
+    /// <summary>Parses the data that a transaction wrote. Null data means that the znode was deleted.</summary>
     internal static LoggedQueue Parse(string? data, long zxid)
     {
         LoggedQueue queue = string.IsNullOrEmpty(data) ? Empty : JsonSerializer.Deserialize<LoggedQueue>(data, s_names)!;
@@ -125,13 +131,15 @@ internal sealed record LoggedQueue
     }
 }
 
-/// <param name="Node">The lease's node.</param>
-/// <param name="Owner">The name of the holder.</param>
-/// <param name="Mode">1 if it is shared.</param>
-/// <param name="Permits">Of a semaphore, how many.</param>
-/// <param name="Members">Of a pool, which.</param>
-/// <param name="Token">The fencing token; not written by the transaction that it is.</param>
-/// <param name="IsDelay">Whether it is a lock delay.</param>
+/// <param name="Node">The name of the lease's znode.</param>
+/// <param name="Owner">The holder's name.</param>
+/// <param name="Mode">1 for a shared lease.</param>
+/// <param name="Permits">The number of semaphore permits.</param>
+/// <param name="Members">The pool members held.</param>
+/// <param name="Token">The fencing token. The granting transaction stores 0, because the token is its own zxid.</param>
+/// <param name="IsDelay">
+/// Whether the entry is a lock delay, which keeps the lock unavailable after an expiry, and not a real holder.
+/// </param>
 internal sealed record LoggedHolder(
     string Node,
     string Owner,
@@ -147,16 +155,16 @@ internal sealed record LoggedHolder(
     public override string ToString() => Node;
 }
 
-/// <param name="Node">The node that its lease will have.</param>
-/// <param name="Lease">What that will be.</param>
-/// <param name="IsCalled">Whether its turn has come here, and it waits for other resources.</param>
-/// <param name="IsNamed">Whether a holder that left wanted it to be the next one.</param>
-/// <param name="IsPaused">Whether it is granted nothing, because nobody knows if its caller is still there.</param>
-/// <param name="Priority">The highest is served first.</param>
+/// <param name="Node">The name that the lease's znode will have.</param>
+/// <param name="Lease">The requested lease.</param>
+/// <param name="IsCalled">Whether the waiter is first in this queue but still waits for other resources.</param>
+/// <param name="IsNamed">Whether a departing holder named this waiter as its successor.</param>
+/// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
+/// <param name="Priority">The priority. Higher priorities are served first.</param>
 internal sealed record LoggedWaiter(string Node, LoggedLease Lease, bool IsCalled, bool IsNamed, bool IsPaused, int Priority);
 
-/// <param name="Owner">The name of its holder.</param>
-/// <param name="Mode">1 if it is shared.</param>
+/// <param name="Owner">The holder's name.</param>
+/// <param name="Mode">1 for a shared lease.</param>
 internal sealed record LoggedLease(string Owner, int Mode)
 {
     internal bool IsShared => Mode == 1;

@@ -1,31 +1,32 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>What a rate limit promises.</summary>
-/// <param name="Limit">So much in each window.</param>
-/// <param name="Window">The window.</param>
-/// <param name="Burst">The most that can be taken at once if the limit refills steadily; null if no window may have more than the limit.</param>
+/// <summary>The parameters of a rate limit.</summary>
+/// <param name="Limit">The cost allowed per window.</param>
+/// <param name="Window">The length of the window.</param>
+/// <param name="Burst">The capacity of a token bucket, or null for a sliding window, in which no window may exceed the limit.</param>
 public sealed record RateLimitTerms(long Limit, TimeSpan Window, long? Burst)
 {
-    /// <summary>How much time has to lie between the first and the last of so much.</summary>
+    /// <summary>The minimum time from the first to the last grant of a series with total cost <paramref name="sum"/>.</summary>
     internal TimeSpan TimeFor(long sum) => Window * (Burst is { } burst ? (sum - burst) / (double)Limit : (sum - 1) / Limit);
 }
 
-/// <summary>Something that a caller was allowed.</summary>
-/// <param name="Earliest">The earliest moment at which it can have been granted.</param>
-/// <param name="Latest">The latest.</param>
-/// <param name="Cost">How much.</param>
+/// <summary>A request that a rate limit allowed.</summary>
+/// <param name="Earliest">The earliest time at which it can have been granted.</param>
+/// <param name="Latest">The latest time at which it can have been granted.</param>
+/// <param name="Cost">The request's cost.</param>
 public sealed record RateLimitGrant(TimeSpan Earliest, TimeSpan Latest, long Cost);
 
 /// <summary>
-/// Rate limits: no window has more than the limit, wherever it begins. With a burst, in no time, however short or long, more is granted than that and what comes meanwhile.
+/// Checks rate limits over every possible interval. A sliding window must never exceed its limit. A token bucket must never grant more than
+/// its burst plus the refill during the interval.
 /// </summary>
 public static class RateLimitChecker
 {
     /// <summary>Checks one limit.</summary>
-    /// <param name="grants">What was granted; what nobody knows counts for the service.</param>
-    /// <param name="terms">What was promised.</param>
-    /// <param name="drift">By how much instances' clocks may be too fast.</param>
-    /// <param name="tolerance">How much too early a grant may be.</param>
+    /// <param name="grants">The grants. Uncertainty about their times is resolved in the service's favour.</param>
+    /// <param name="terms">The configured limit.</param>
+    /// <param name="drift">The maximum rate error of the instances' clocks, as a fraction.</param>
+    /// <param name="tolerance">The tolerance for a grant that comes early.</param>
     public static CheckReport Check(IReadOnlyList<RateLimitGrant> grants, RateLimitTerms terms, double drift, TimeSpan tolerance)
     {
         ArgumentNullException.ThrowIfNull(grants);

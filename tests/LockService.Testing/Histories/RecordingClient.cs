@@ -3,18 +3,18 @@ using System.Net;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>Calls the lock endpoints, and records what it asked and what it was told.</summary>
-/// <param name="caller">The way to the instances.</param>
-/// <param name="history">Where to record.</param>
-/// <param name="name">Begins the names of the callers, which no other client of this history may have.</param>
+/// <summary>Calls the lock endpoints and records every request and its result in a <see cref="LockHistory"/>.</summary>
+/// <param name="caller">Sends the requests to the instances.</param>
+/// <param name="history">Receives the recorded operations.</param>
+/// <param name="name">The prefix of the generated owner names. It must be unique within the history.</param>
 public sealed class RecordingClient(ServiceCaller caller, LockHistory history, string name = "caller")
 {
     private int _owners;
 
-    /// <summary>Sends an acquisition.</summary>
-    /// <param name="instance">Whom to ask.</param>
-    /// <param name="wanted">Lock, mode, lease and wait.</param>
-    /// <param name="patience">When to hang up; null to wait for the answer.</param>
+    /// <summary>Sends one acquire request.</summary>
+    /// <param name="instance">The index of the instance to try first, modulo the number of instances.</param>
+    /// <param name="wanted">The lock, mode, TTL and wait to request.</param>
+    /// <param name="patience">How long to wait before disconnecting, or null to wait for the response.</param>
     public async Task<LockOperation> AcquireAsync(int instance, LockOperation wanted, TimeSpan? patience)
     {
         wanted = Begin(instance, wanted);
@@ -26,12 +26,13 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     }
 
     /// <summary>
-    /// Sends an acquisition under a key, hangs up, and asks again through the other instances until there is an answer that settles it: one operation.
+    /// Sends an acquire with an idempotency key, disconnects, and retries at the other instances until the outcome is known. All attempts
+    /// are recorded as one operation.
     /// </summary>
-    /// <param name="instance">Whom to ask first.</param>
-    /// <param name="wanted">Lock, mode, lease and wait.</param>
-    /// <param name="patience">When to hang up.</param>
-    /// <param name="giveUp">When to leave it open.</param>
+    /// <param name="instance">The index of the instance to try first.</param>
+    /// <param name="wanted">The lock, mode, TTL and wait to request.</param>
+    /// <param name="patience">How long to wait before disconnecting the first attempt.</param>
+    /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
     public async Task<LockOperation> AcquireInsistentlyAsync(
         int instance,
         LockOperation wanted,
@@ -54,14 +55,14 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         return Record(wanted, reply);
     }
 
-    /// <summary>Renews or releases what was granted.</summary>
+    /// <summary>Renews or releases a lease.</summary>
     public async Task<LockOperation> CallAsync(int instance, LockCall call, LockOperation grant)
     {
         LockOperation wanted = Later(instance, call, grant);
         return Record(wanted, await caller.PostAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }));
     }
 
-    /// <summary>Releases what was granted, and asks again under the same key until it is settled.</summary>
+    /// <summary>Releases a lease, retrying with the same idempotency key until the outcome is known.</summary>
     public async Task<LockOperation> ReleaseInsistentlyAsync(int instance, LockOperation grant, CancellationToken giveUp)
     {
         LockOperation wanted = Later(instance, LockCall.Release, grant);
@@ -69,12 +70,12 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         return Record(wanted, (await caller.SettleAsync(instance, Path(wanted), new { leaseId = grant.LeaseId }, key, giveUp)).Reply);
     }
 
-    /// <summary>Looks who waits.</summary>
+    /// <summary>Reads a lock's waiters and records them as a <see cref="QueueSighting"/>.</summary>
     public async Task LookAsync(int instance, string lockName)
     {
         TimeSpan invoked = history.Now;
         Reply? reply = await caller.GetAsync(instance, $"/v1/locks/{lockName}");
-        if (caller.Judge(reply, $"A look at {lockName}") == CallOutcome.Done)
+        if (caller.Judge(reply, $"A read of {lockName}") == CallOutcome.Done)
         {
             string[] waiters =
             [
@@ -96,7 +97,7 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
             waitMs = (long)wanted.Wait.TotalMilliseconds,
         };
 
-    /// <returns>When the client hung up; null if the answer came before.</returns>
+    /// <returns>When the client disconnected, or null if the response arrived first.</returns>
     private async Task<TimeSpan?> HangUpAsync(Task<Reply?> reply, TimeSpan? patience, CancellationTokenSource hangUp)
     {
         if (patience is { } limit && await Task.WhenAny(reply, Task.Delay(limit, TimeProvider.System)) != reply)

@@ -3,27 +3,27 @@ using System.Text.Json;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>An answer of the service.</summary>
+/// <summary>An HTTP response from the service.</summary>
 /// <param name="Status">The status code.</param>
-/// <param name="Body">The body: undefined if there was none, a string with all of it if it is no JSON.</param>
+/// <param name="Body">The JSON body. Undefined if the body was empty, and a JSON string with the raw text if it was not valid JSON.</param>
 public sealed record Reply(HttpStatusCode Status, JsonElement Body)
 {
-    /// <summary>The version that its entity tag tells; null if it has none.</summary>
+    /// <summary>The entity tag as a number, or null if there is none.</summary>
     public long? Version { get; init; }
 
-    /// <summary>The version of a configuration key that it is; null if it is none.</summary>
+    /// <summary>The <c>X-Config-Version</c> header, or null if there is none.</summary>
     public long? ConfigVersion { get; init; }
 
-    /// <summary>Of a problem, its code; empty otherwise.</summary>
+    /// <summary>The problem's <c>code</c>, or empty if the body is not a problem.</summary>
     public string Code =>
         Body.ValueKind == JsonValueKind.Object && Body.TryGetProperty("code", out JsonElement code) ? code.GetString() ?? "" : "";
 
-    /// <summary>A number of the body.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Returns a numeric field of the body.</summary>
+    /// <exception cref="KeyNotFoundException">The body has no such field.</exception>
     public long Number(string member) => Body.GetProperty(member).GetInt64();
 
-    /// <summary>A text of the body.</summary>
-    /// <exception cref="KeyNotFoundException">There is none of that name.</exception>
+    /// <summary>Returns a string field of the body.</summary>
+    /// <exception cref="KeyNotFoundException">The body has no such field.</exception>
     public string Text(string member) => Body.GetProperty(member).GetString()!;
 
     /// <inheritdoc/>

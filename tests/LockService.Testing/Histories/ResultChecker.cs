@@ -1,12 +1,15 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>Messages that are acknowledged, counted and answered with a result in one transaction: each of them once.</summary>
+/// <summary>
+/// Checks exactly-once processing. Consumers acknowledge a message, increment a counter and enqueue a result in one transaction, so every
+/// message must be counted once and have one result.
+/// </summary>
 public static class ResultChecker
 {
     /// <summary>Checks all messages.</summary>
-    /// <param name="sent">The messages, no two the same, and what became of their sending.</param>
-    /// <param name="results">The results, each as the message that it answers.</param>
-    /// <param name="counted">How many messages were counted.</param>
+    /// <param name="sent">The unique messages, with the outcome of enqueuing each.</param>
+    /// <param name="results">The results, each identified by the message that it belongs to.</param>
+    /// <param name="counted">The counter's final value.</param>
     public static CheckReport Check(IReadOnlyDictionary<string, CallOutcome> sent, IReadOnlyList<string> results, long counted)
     {
         ArgumentNullException.ThrowIfNull(sent);
@@ -23,7 +26,7 @@ public static class ResultChecker
         );
         violations.AddRange(
             results
-                .Where(result => !sent.TryGetValue(result, out CallOutcome outcome) || outcome == CallOutcome.Refused)
+                .Where(result => !sent.TryGetValue(result, out CallOutcome outcome) || outcome == CallOutcome.Rejected)
                 .Select(result => $"{result} has a result, and was never sent.")
         );
         if (counted != results.Count)

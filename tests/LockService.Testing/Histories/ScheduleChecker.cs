@@ -3,17 +3,18 @@ using System.Globalization;
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Schedules: each time has one message, and not before it has come. Only times that nobody could serve within the tolerance may share one, or have none if the schedule
-/// skips them. So the times up to the one that the schedule tells as its next are as many as there are messages.
+/// Checks interval schedules. Every due time must produce exactly one message, and not early. Due times that were missed by more than the
+/// tolerance may share one message, or have none if the schedule skips missed times. The schedule's reported next time must be consistent
+/// with its messages.
 /// </summary>
 public static class ScheduleChecker
 {
-    /// <summary>By how much a message may seem to come before its time: the clocks of instances run a little faster than the service's between two looks at that.</summary>
+    /// <summary>The tolerance for an early message. Instances extrapolate the time between readings, and may run slightly ahead.</summary>
     private static readonly TimeSpan s_early = TimeSpan.FromMilliseconds(30);
 
     /// <summary>Checks all schedules.</summary>
-    /// <param name="schedules">What is known of each.</param>
-    /// <param name="tolerance">How late a message may be before its time counts as missed.</param>
+    /// <param name="schedules">The observations of each schedule.</param>
+    /// <param name="tolerance">How late a message may be before its due time counts as missed.</param>
     public static CheckReport Check(IReadOnlyList<ScheduleHistory> schedules, TimeSpan tolerance)
     {
         ArgumentNullException.ThrowIfNull(schedules);
@@ -24,7 +25,7 @@ public static class ScheduleChecker
         );
     }
 
-    /// <summary>Follows all that the next time can be after each message.</summary>
+    /// <summary>Tracks the set of possible next due times from message to message. Returns a violation if no possibility remains.</summary>
     private static string? Check(ScheduleHistory schedule, TimeSpan tolerance)
     {
         HashSet<DateTimeOffset> next = [schedule.First];
@@ -50,7 +51,7 @@ public static class ScheduleChecker
         IEnumerable<DateTimeOffset> Skipped(IEnumerable<DateTimeOffset> times, DateTimeOffset now) =>
             schedule.SkipsMissed ? times.SelectMany(time => Missed(time, now).Prepend(time)).Distinct() : times;
 
-        // What may be next when all times up to some moment were dealt with at once.
+        // The possible next due times if the service handled several missed times at once.
         IEnumerable<DateTimeOffset> Missed(DateTimeOffset time, DateTimeOffset now)
         {
             for (
@@ -65,13 +66,13 @@ public static class ScheduleChecker
     }
 }
 
-/// <summary>What is known of a schedule with an interval.</summary>
-/// <param name="First">Its first time.</param>
+/// <summary>The observations of one interval schedule.</summary>
+/// <param name="First">The first due time.</param>
 /// <param name="Every">The interval.</param>
-/// <param name="SkipsMissed">Whether it leaves out what was missed.</param>
+/// <param name="SkipsMissed">Whether the schedule skips missed times.</param>
 /// <param name="Messages">When its messages were enqueued, in order.</param>
-/// <param name="Next">What it told as its next time when the last of these messages was there.</param>
-/// <param name="ReadAt">When it told that, at the latest.</param>
+/// <param name="Next">The next due time that the schedule reported after the last of these messages.</param>
+/// <param name="ReadAt">The latest time at which that report can have been made.</param>
 public sealed record ScheduleHistory(
     DateTimeOffset First,
     TimeSpan Every,

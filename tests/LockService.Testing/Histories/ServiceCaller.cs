@@ -7,13 +7,13 @@ using System.Text.Json;
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// A client of several instances to whom everything may happen: broken connections, no answer in time. Where nobody listens it goes to the next instance. It remembers the answers that
-/// no client should ever get.
+/// An HTTP client for several instances that tolerates broken connections and timeouts, and moves to the next instance if it cannot
+/// connect. It collects responses that violate the API contract in <see cref="Unexpected"/>.
 /// </summary>
-/// <param name="instances">A client of each instance.</param>
+/// <param name="instances">One HTTP client per instance.</param>
 public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
 {
-    /// <summary>How long a client waits for an answer beyond the time that it asked the service to wait.</summary>
+    /// <summary>The request timeout, in addition to any wait that the request asks for.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan s_connectPause = TimeSpan.FromMilliseconds(50);
@@ -21,23 +21,23 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     private readonly ConcurrentQueue<string> _unexpected = new();
     private long _operations;
 
-    /// <summary>How many instances there are.</summary>
+    /// <summary>The number of instances.</summary>
     public int Count => instances.Count;
 
-    /// <summary>Requests so far, a repetition under the same key not counted again.</summary>
+    /// <summary>The number of commands sent so far, excluding retries.</summary>
     public long Operations => Interlocked.Read(ref _operations);
 
-    /// <summary>Answers that are not in the contract, one sentence each.</summary>
+    /// <summary>One message per response that violated the API contract.</summary>
     public IReadOnlyList<string> Unexpected => [.. _unexpected];
 
-    /// <summary>Sends a command.</summary>
-    /// <param name="instance">Which instance, by turns.</param>
-    /// <param name="path">Where to.</param>
-    /// <param name="body">Becomes JSON.</param>
+    /// <summary>Sends one POST request, without retrying it.</summary>
+    /// <param name="instance">The index of the instance to try first, modulo the number of instances.</param>
+    /// <param name="path">The request path.</param>
+    /// <param name="body">The body, which is serialized as JSON.</param>
     /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="wait">How long the service is to wait before it answers.</param>
-    /// <param name="hangUp">The client's own cancellation.</param>
-    /// <returns>Null if there was no answer, for whatever reason.</returns>
+    /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
+    /// <param name="hangUp">Disconnects the request.</param>
+    /// <returns>The response, or null if none arrived.</returns>
     public Task<Reply?> PostAsync(
         int instance,
         string path,
@@ -47,8 +47,8 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
         CancellationToken hangUp = default
     ) => SendOnceAsync(instance, new ServiceCommand(HttpMethod.Post, path, body), key, wait, hangUp);
 
-    /// <summary>Sends a command of any method.</summary>
-    /// <returns>Null if there was no answer, for whatever reason.</returns>
+    /// <summary>Sends one request of any method, without retrying it.</summary>
+    /// <returns>The response, or null if none arrived.</returns>
     public Task<Reply?> SendOnceAsync(
         int instance,
         ServiceCommand command,
@@ -61,13 +61,13 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
         return SendAsync(instance, () => command.ToRequest(key), wait, hangUp);
     }
 
-    /// <summary>The same command under the same key once more, which does not count as another operation.</summary>
-    /// <returns>Null if there was no answer.</returns>
+    /// <summary>Retries a POST request with its idempotency key. The retry is not counted in <see cref="Operations"/>.</summary>
+    /// <returns>The response, or null if none arrived.</returns>
     public Task<Reply?> RepeatAsync(int instance, string path, object body, string key, TimeSpan wait = default) =>
         SendAsync(instance, () => new ServiceCommand(HttpMethod.Post, path, body).ToRequest(key), wait, CancellationToken.None);
 
-    /// <summary>Reads.</summary>
-    /// <returns>Null if there was no answer.</returns>
+    /// <summary>Sends one GET request.</summary>
+    /// <returns>The response, or null if none arrived.</returns>
     public Task<Reply?> GetAsync(int instance, string path, TimeSpan wait = default, HttpCondition? condition = null) =>
         SendAsync(
             instance,
@@ -76,14 +76,14 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
             CancellationToken.None
         );
 
-    /// <summary>Sends a command under a key, and again through the other instances, until there is an answer that settles it.</summary>
-    /// <param name="instance">Which instance, by turns.</param>
-    /// <param name="path">Where to.</param>
-    /// <param name="body">Becomes JSON.</param>
+    /// <summary>Sends a command with an idempotency key, and retries it at the other instances until its outcome is known.</summary>
+    /// <param name="instance">The index of the instance to try first, modulo the number of instances.</param>
+    /// <param name="path">The request path.</param>
+    /// <param name="body">The body, which is serialized as JSON.</param>
     /// <param name="key">The idempotency key.</param>
-    /// <param name="giveUp">When to leave it open.</param>
-    /// <param name="method">POST if left out.</param>
-    /// <param name="wait">How long the service is to wait before it answers.</param>
+    /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
+    /// <param name="method">The HTTP method. Default: POST.</param>
+    /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
     public Task<SettledReply> SettleAsync(
         int instance,
         string path,
@@ -111,7 +111,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
         {
             if (giveUp.IsCancellationRequested)
             {
-                // What was never open has not been done.
+                // If no attempt had an unknown outcome, the last rejection proves that the command was not applied.
                 return new SettledReply(wasOpen ? null : reply, wasOpen);
             }
 
@@ -124,10 +124,12 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
         return new SettledReply(reply, wasOpen);
     }
 
-    /// <summary>What an answer tells. One that is not in the contract is remembered, and leaves everything open.</summary>
-    /// <param name="reply">The answer; null if there was none.</param>
-    /// <param name="call">What was asked, for the sentence.</param>
-    /// <param name="refusals">The statuses, beside 503, which say that it was not done.</param>
+    /// <summary>
+    /// Classifies a response. An unexpected response is recorded in <see cref="Unexpected"/> and counts as an unknown outcome.
+    /// </summary>
+    /// <param name="reply">The response, or null if none arrived.</param>
+    /// <param name="call">Describes the request in the message for an unexpected response.</param>
+    /// <param name="refusals">The status codes, besides 408 and 503, that are valid rejections of this request.</param>
     public CallOutcome Judge(Reply? reply, object call, params ReadOnlySpan<int> refusals)
     {
         switch (reply?.Status)
@@ -137,28 +139,28 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
             case HttpStatusCode.NoContent:
             case HttpStatusCode.OK or HttpStatusCode.Created when reply.Body.ValueKind == JsonValueKind.Object:
                 return CallOutcome.Done;
-            // The request came too slowly to be read: only links that were held up do that.
+            // 408 means that a stalled link delayed the request body, so the request was not executed.
             case HttpStatusCode.ServiceUnavailable or HttpStatusCode.RequestTimeout:
-                return CallOutcome.Refused;
+                return CallOutcome.Rejected;
             case { } status when refusals.Contains((int)status):
-                return CallOutcome.Refused;
+                return CallOutcome.Rejected;
             default:
-                Report($"{call} was answered with {reply}");
+                Report($"{call} returned {reply}");
                 return CallOutcome.Unknown;
         }
     }
 
-    /// <summary>Remembers something else that no client should see.</summary>
+    /// <summary>Adds a message to <see cref="Unexpected"/>.</summary>
     public void Report(string sentence) => _unexpected.Enqueue(sentence);
 
-    /// <summary>Whether a command under a key is to be sent again after this answer, since it was not done yet or nobody knows.</summary>
+    /// <summary>Whether a command with an idempotency key should be retried after this response.</summary>
     public static bool NeedsRepetition(Reply reply) =>
         reply.Status is HttpStatusCode.GatewayTimeout or HttpStatusCode.ServiceUnavailable or HttpStatusCode.RequestTimeout
         || reply.Code == "idempotency-in-progress";
 
-    /// <summary>Waits a little, not as long as others.</summary>
-    /// <param name="leastMs">The shortest, in milliseconds.</param>
-    /// <param name="mostMs">The longest, in milliseconds.</param>
+    /// <summary>Waits for a random time.</summary>
+    /// <param name="leastMs">The minimum, in milliseconds.</param>
+    /// <param name="mostMs">The maximum, in milliseconds.</param>
     public static Task PauseAsync(int leastMs, int mostMs) =>
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(leastMs, mostMs)), TimeProvider.System);
 
@@ -186,21 +188,21 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
                 }
                 catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConnectionError)
                 {
-                    // Nothing was sent, since nobody listens there: another instance may.
+                    // The connect failed, so nothing was sent and it is safe to try the next instance.
                     await Task.Delay(s_connectPause, TimeProvider.System, end.Token);
                 }
             }
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException or OperationCanceledException)
         {
-            // To the client these are all the same: it does not know what became of its request. (A connection that is reset while it is made may come
-            // out of HttpClient as the bare exception of its socket.)
+            // All of these leave the outcome unknown. HttpClient can throw a bare SocketException if the connection is reset while it is
+            // being established.
             return null;
         }
     }
 }
 
-/// <summary>What came of a command that was repeated under its key.</summary>
-/// <param name="Reply">The answer; null if it was left open.</param>
-/// <param name="WasOpen">Whether an answer was missing, or said that the outcome is unknown.</param>
+/// <summary>The result of a command that was retried with its idempotency key.</summary>
+/// <param name="Reply">The last response, or null if the outcome is still unknown.</param>
+/// <param name="WasOpen">Whether any attempt had an unknown outcome (no response, or 504).</param>
 public sealed record SettledReply(Reply? Reply, bool WasOpen);

@@ -3,28 +3,28 @@ using System.Net.Http.Json;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>A condition of HTTP, such as <c>If-Match</c>, and its value.</summary>
+/// <summary>An HTTP precondition header, such as <c>If-Match</c>, and its value.</summary>
 public sealed record HttpCondition(string Header, string Value)
 {
-    /// <summary>The state must not be the one with this entity tag.</summary>
+    /// <summary>Requires that the entity tag differs from <paramref name="tag"/>.</summary>
     public static HttpCondition IsNot(long tag) => new("If-None-Match", Quoted(tag));
 
-    /// <summary>The state must be the one with this entity tag.</summary>
+    /// <summary>Requires that the entity tag equals <paramref name="tag"/>.</summary>
     public static HttpCondition Is(long tag) => new("If-Match", Quoted(tag));
 
     private static string Quoted(long tag) => string.Create(CultureInfo.InvariantCulture, $"\"{tag}\"");
 }
 
-/// <summary>A request that can be sent again.</summary>
-/// <param name="Method">Its method.</param>
-/// <param name="Path">Where to.</param>
-/// <param name="Body">Becomes JSON; null for none.</param>
-/// <param name="Condition">Its condition; null for none.</param>
+/// <summary>A description of an HTTP request, from which each retry builds a new message.</summary>
+/// <param name="Method">The HTTP method.</param>
+/// <param name="Path">The request path.</param>
+/// <param name="Body">The body, which is serialized as JSON, or null.</param>
+/// <param name="Condition">The precondition, or null.</param>
 public sealed record ServiceCommand(HttpMethod Method, string Path, object? Body, HttpCondition? Condition = null)
 {
     internal HttpRequestMessage ToRequest(string? key)
     {
-        // A change has content, if only an empty one: otherwise HttpClient would send it again, unasked, when its connection ends.
+        // Give every write a body, even an empty one. HttpClient silently resends a request without a body when its connection closes.
         var request = new HttpRequestMessage(Method, new Uri(Path, UriKind.Relative))
         {
             Content =

@@ -1,6 +1,6 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>One grant with everything that was done to its lease.</summary>
+/// <summary>One lease: its grant, renewals and releases.</summary>
 internal sealed class Tenure
 {
     private readonly IReadOnlyList<LockOperation> _renewals;
@@ -17,24 +17,29 @@ internal sealed class Tenure
 
     internal LockOperation Grant { get; }
 
-    /// <summary>Until when the client was entitled to count on the lock.</summary>
+    /// <summary>
+    /// The time until which the client could rely on holding the lock: its deadline or its first release, whichever is earlier.
+    /// </summary>
     internal TimeSpan CertainUntil { get; }
 
     internal IEnumerable<LockOperation> Later => _renewals.Concat(_releases);
 
     /// <summary>
-    /// The latest moment at which the lease may have ended, if instances cleared it away without delay; null if that cannot be told, since
-    /// nobody knows whether an operation on it happened.
+    /// The latest time at which the lease should have ended if expiry were instantaneous. Null if a renewal or release has an unknown
+    /// outcome.
     /// </summary>
     internal TimeSpan? LatestEnd =>
         Later.Any(operation => operation.Outcome == CallOutcome.Unknown) ? null
         : Released is { } release ? release.Completed
         : _renewals.Where(renewal => renewal.Outcome == CallOutcome.Done).Append(Grant).Max(change => change.Completed + change.Ttl);
 
-    /// <summary>The release that ended it; null if it ran out.</summary>
+    /// <summary>The successful release, or null if there was none.</summary>
     internal LockOperation? Released => _releases.FirstOrDefault(release => release.Outcome == CallOutcome.Done);
 
-    /// <summary>The grants of each lock in the order of their tokens. A lease that was given twice counts once, see <see cref="TokenChecker"/>.</summary>
+    /// <summary>
+    /// Returns each lock's leases in token order. A lease that was granted twice appears once; <see cref="TokenChecker"/> reports that
+    /// violation.
+    /// </summary>
     internal static IEnumerable<Tenure[]> ByLock(LockHistory history)
     {
         ILookup<string, LockOperation> later = history
@@ -50,25 +55,25 @@ internal sealed class Tenure
     internal bool ConflictsWith(Tenure other) => !Grant.Shared || !other.Grant.Shared;
 
     /// <summary>
-    /// Until when the lease lasts at least, by what its holder was told: the deadline of the last grant or renewal, the lowest one if
-    /// several were under way at once. One whose outcome is unknown may have shortened the lease.
+    /// The earliest time at which the lease may expire, based on the holder's responses. That is the deadline of the last grant or renewal,
+    /// or the lowest deadline among concurrent ones. A renewal with an unknown outcome counts, because it may have shortened the TTL.
     /// </summary>
-    /// <param name="doubted">An operation that does not count.</param>
+    /// <param name="doubted">A renewal to ignore, or null.</param>
     internal TimeSpan DeadlineWithout(LockOperation? doubted)
     {
         LockOperation[] changes =
         [
             Grant,
-            .. _renewals.Where(renewal => renewal.Outcome != CallOutcome.Refused && !ReferenceEquals(renewal, doubted)),
+            .. _renewals.Where(renewal => renewal.Outcome != CallOutcome.Rejected && !ReferenceEquals(renewal, doubted)),
         ];
         return changes
             .Where(change => !changes.Any(next => next.Outcome == CallOutcome.Done && next.Invoked > change.Completed))
             .Min(change => change.Deadline);
     }
 
-    /// <summary>Whether the lease may have been released before the operation was over.</summary>
+    /// <summary>Whether another release may have taken effect before <paramref name="operation"/> completed.</summary>
     internal bool MayBeReleasedBefore(LockOperation operation) =>
         _releases.Any(release =>
-            !ReferenceEquals(release, operation) && release.Outcome != CallOutcome.Refused && release.Invoked < operation.Completed
+            !ReferenceEquals(release, operation) && release.Outcome != CallOutcome.Rejected && release.Invoked < operation.Completed
         );
 }

@@ -1,8 +1,8 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Fencing tokens: a lease is given to one caller and has one token; a grant that is asked for after another one was answered has a higher token,
-/// and no two have the same, unless both are shared.
+/// Checks fencing tokens. Each lease belongs to one client and keeps one token. Unless both are shared, two leases have different tokens,
+/// and a lease requested after another was granted has the higher one.
 /// </summary>
 public static class TokenChecker
 {
@@ -38,14 +38,16 @@ public static class TokenChecker
                     .Where(same => same.DistinctBy(grant => grant.LeaseId).Count() > 1 && same.Any(grant => !grant.Shared))
                     .Select(same => $"One token was given with two leases: {string.Join("; ", same)}.")
             );
-            violations.AddRange(Falling(ofLock));
+            violations.AddRange(OrderViolations(ofLock));
         }
 
         return new CheckReport("tokens", violations, new Dictionary<string, double> { ["grants"] = compared });
     }
 
-    /// <summary>Goes through the grants as they were asked for, with the highest token of those answered before, of all and of the exclusive ones.</summary>
-    private static IEnumerable<string> Falling(LockOperation[] grants)
+    /// <summary>
+    /// Finds grants whose token is not higher than that of every conflicting grant that completed before they were requested.
+    /// </summary>
+    private static IEnumerable<string> OrderViolations(LockOperation[] grants)
     {
         LockOperation[] answered = [.. grants.OrderBy(grant => grant.Completed)];
         LockOperation? highest = null;

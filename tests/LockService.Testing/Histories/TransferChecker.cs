@@ -1,20 +1,25 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>What a transaction on several accounts told. Every change of them is numbered by a counter that is part of it.</summary>
-/// <param name="Number">The counter after it: how many changes there had been.</param>
-/// <param name="Changes">What it added, by account; null if it changed nothing and has no number of its own.</param>
-/// <param name="Told">The accounts after it, as far as the answer tells them.</param>
-public sealed record Transfer(long Number, IReadOnlyDictionary<string, long>? Changes, IReadOnlyDictionary<string, long> Told);
+/// <summary>
+/// The result of a transaction on several accounts. Every transfer also increments a sequence counter in the same transaction.
+/// </summary>
+/// <param name="Number">The sequence counter after the transaction.</param>
+/// <param name="Changes">
+/// The amount added to each account, or null for a read-only transaction, which does not increment the counter.
+/// </param>
+/// <param name="Balances">The balances that the response reported.</param>
+public sealed record Transfer(long Number, IReadOnlyDictionary<string, long>? Changes, IReadOnlyDictionary<string, long> Balances);
 
 /// <summary>
-/// Transfers between accounts: all or nothing. Whatever shows all accounts shows the same sum, and what one change left is what the next one found.
+/// Checks that transfers between accounts are atomic and serializable. The sum of all balances must be constant, and each transaction must
+/// see the balances that the previous one left.
 /// </summary>
 public static class TransferChecker
 {
     /// <summary>Checks all transfers.</summary>
-    /// <param name="transfers">Those whose answers are known, in any order.</param>
-    /// <param name="accounts">How many accounts there are.</param>
-    /// <param name="sum">What they have together.</param>
+    /// <param name="transfers">The transactions that got a response, in any order.</param>
+    /// <param name="accounts">The number of accounts.</param>
+    /// <param name="sum">The expected sum of all balances.</param>
     public static CheckReport Check(IReadOnlyList<Transfer> transfers, int accounts, long sum)
     {
         ArgumentNullException.ThrowIfNull(transfers);
@@ -31,7 +36,7 @@ public static class TransferChecker
 
             if (same.Key != number + 1 || changes.Length == 0)
             {
-                // Nobody knows what the changes in between were.
+                // A transfer's response is missing, so the expected balances are unknown from here.
                 present.Clear();
             }
 
@@ -43,7 +48,7 @@ public static class TransferChecker
                 }
             }
 
-            foreach ((string account, long value) in same.SelectMany(transfer => transfer.Told))
+            foreach ((string account, long value) in same.SelectMany(transfer => transfer.Balances))
             {
                 if (present.TryGetValue(account, out long expected) && expected != value)
                 {
@@ -54,9 +59,9 @@ public static class TransferChecker
             }
 
             violations.AddRange(
-                same.Where(transfer => transfer.Told.Count == accounts && transfer.Told.Values.Sum() != sum)
+                same.Where(transfer => transfer.Balances.Count == accounts && transfer.Balances.Values.Sum() != sum)
                     .Select(transfer =>
-                        $"The accounts had {transfer.Told.Values.Sum()} after change {same.Key}, and not {sum}: {string.Join(", ", transfer.Told)}."
+                        $"The accounts had {transfer.Balances.Values.Sum()} after change {same.Key}, and not {sum}: {string.Join(", ", transfer.Balances)}."
                     )
             );
             number = same.Key;

@@ -1,6 +1,9 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>Shared work as its members see it: no partition has two members at any moment, and whoever gets one has a higher token than all before.</summary>
+/// <summary>
+/// Checks partition assignment from the group members' point of view. No two members may own a partition at the same time, and each new
+/// owner must get a higher fencing token.
+/// </summary>
 public static class WorkChecker
 {
     /// <summary>Checks the partitions of all groups. All members must have stopped.</summary>
@@ -19,7 +22,7 @@ public static class WorkChecker
                     violations.Add($"Two members work on one partition: {latest}, and {next}.");
                 }
 
-                // The same member may be told of the same hold again, when it had stopped since it did not know whether its lease lasts.
+                // The same member may resume with the same token, after it paused because it was unsure whether its lease was still valid.
                 if (latest is not null && (next.Token < latest.Token || (next.Token == latest.Token && next.Member != latest.Member)))
                 {
                     violations.Add($"The token did not rise from {latest} to {next}.");

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace LockService.Testing.Histories;
 
-/// <summary>What members of groups counted on while they shared work, recorded by one process on one monotonic clock.</summary>
-/// <param name="start">When the history begins, a timestamp of the clock; now if left out.</param>
-/// <param name="clock">Times it; the system's if left out.</param>
+/// <summary>Records the intervals during which group members considered themselves owners of partitions, on one monotonic clock.</summary>
+/// <param name="start">The clock timestamp that counts as time zero. Default: now.</param>
+/// <param name="clock">The time source. Default: the system clock.</param>
 public sealed class WorkHistory(long? start = null, TimeProvider? clock = null)
 {
     private readonly ConcurrentQueue<WorkSpan> _spans = new();
@@ -14,29 +14,29 @@ public sealed class WorkHistory(long? start = null, TimeProvider? clock = null)
     /// <summary>The time since the history began.</summary>
     public TimeSpan Now => _clock.GetElapsedTime(_start);
 
-    /// <summary>What was recorded so far.</summary>
+    /// <summary>The intervals recorded so far.</summary>
     public IReadOnlyList<WorkSpan> Spans => [.. _spans];
 
-    /// <summary>Records what is over; from any thread.</summary>
+    /// <summary>Records a finished interval. Thread-safe.</summary>
     public void Add(WorkSpan span) => _spans.Enqueue(span);
 }
 
-/// <summary>For how long a member counted on a partition.</summary>
+/// <summary>An interval during which a member considered itself the owner of a partition.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Partition">The partition's number.</param>
-/// <param name="Token">Its token.</param>
-/// <param name="Member">The process: one that restarts is another one.</param>
-/// <param name="From">When it was told.</param>
-/// <param name="Until">When it was told otherwise, gave it up, or its lease was over by its own count.</param>
+/// <param name="Token">The assignment's fencing token.</param>
+/// <param name="Member">The member's process. A restarted member has a new name here.</param>
+/// <param name="From">When the member received the assignment.</param>
+/// <param name="Until">When the assignment was revoked, the member gave it up, or the member's lease deadline passed.</param>
 public sealed record WorkSpan(string Group, int Partition, long Token, string Member, TimeSpan From, TimeSpan Until);
 
 /// <summary>
-/// A process that is a member of a group, as it should be: it works on what it was assigned, stops when it is told, and counts its lease from when it sent
-/// the request that was answered last.
+/// Models a well-behaved group member. It works on its assigned partitions, stops when they are revoked or its lease runs out, and counts
+/// its lease from the time it sent its last successful request.
 /// </summary>
-/// <param name="history">Where it records what it did.</param>
+/// <param name="history">Receives the intervals of ownership.</param>
 /// <param name="group">The group.</param>
-/// <param name="name">A name that no other process has.</param>
+/// <param name="name">A name that is unique among all processes.</param>
 public sealed class WorkingMember(WorkHistory history, string group, string name)
 {
     private readonly Lock _gate = new();
@@ -44,10 +44,10 @@ public sealed class WorkingMember(WorkHistory history, string group, string name
     private TimeSpan _deadline;
     private long _generation;
 
-    /// <summary>The time of its history.</summary>
+    /// <summary>The current time of the history.</summary>
     public TimeSpan Now => history.Now;
 
-    /// <summary>What it works on now, by partition.</summary>
+    /// <summary>The fencing token of each partition that the member currently owns.</summary>
     public IReadOnlyDictionary<int, long> Work
     {
         get
@@ -60,9 +60,9 @@ public sealed class WorkingMember(WorkHistory history, string group, string name
         }
     }
 
-    /// <summary>It joined, or has renewed its lease.</summary>
-    /// <param name="sent">When it sent the request.</param>
-    /// <param name="lease">How long the lease lasts from then on.</param>
+    /// <summary>Records a successful join or renewal.</summary>
+    /// <param name="sent">When the request was sent.</param>
+    /// <param name="lease">The lease's duration, counted from <paramref name="sent"/>.</param>
     public void Granted(TimeSpan sent, TimeSpan lease)
     {
         lock (_gate)
@@ -72,7 +72,7 @@ public sealed class WorkingMember(WorkHistory history, string group, string name
         }
     }
 
-    /// <summary>It was told what to work on. An answer that was overtaken by a later one does not count.</summary>
+    /// <summary>Applies an assignment, unless it is from an older generation or the lease has run out.</summary>
     public void Told(long generation, IEnumerable<(int Partition, long Token)> assigned)
     {
         ArgumentNullException.ThrowIfNull(assigned);
@@ -94,7 +94,7 @@ public sealed class WorkingMember(WorkHistory history, string group, string name
         }
     }
 
-    /// <summary>It stops working: it is about to leave or to restart, or it dies.</summary>
+    /// <summary>Gives up all partitions, because the member is about to leave, restart or crash.</summary>
     public void Stop()
     {
         lock (_gate)

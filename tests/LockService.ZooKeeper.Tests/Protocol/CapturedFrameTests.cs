@@ -5,8 +5,8 @@ using Xunit;
 namespace LockService.ZooKeeper.Tests.Protocol;
 
 /// <summary>
-/// Requests that a ZooKeeper 3.8.0 carried out, and what it answered: on a tree with the node <c>/a</c> that holds "x". The requests were
-/// encoded by other code than this project's.
+/// Checks the codec against frames exchanged with ZooKeeper 3.8.0, whose tree held the znode <c>/a</c> with data "x". The captured requests
+/// were encoded by an independent implementation.
 /// </summary>
 public sealed class CapturedFrameTests
 {
@@ -18,7 +18,7 @@ public sealed class CapturedFrameTests
     private static readonly Stat s_statOfA = new(2, 2, 0x1a1fd7ecdbd, 0x1a1fd7ecdbd, 0, 0, 0, 0, 1, 0, 2);
 
     [Fact]
-    public void Reading_an_access_control_list()
+    public void GetAcl_matches_the_captured_frames()
     {
         var message = new GetAclMessage("/a");
 
@@ -29,7 +29,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Setting_an_access_control_list()
+    public void SetAcl_matches_the_captured_frames()
     {
         var message = new SetAclMessage("/a", Acl.Open, 0);
 
@@ -38,7 +38,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Asking_who_one_is()
+    public void WhoAmI_matches_the_captured_frames()
     {
         TestVectorTests.AssertFrame<WhoAmIMessage, IReadOnlyList<ClientIdentity>>("00000008 00000004 0000006b", 4, default);
         IReadOnlyList<ClientIdentity> reply = Reply<WhoAmIMessage, IReadOnlyList<ClientIdentity>>(
@@ -49,7 +49,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Counting_descendants()
+    public void GetAllChildrenNumber_matches_the_captured_frames()
     {
         var message = new CountDescendantsMessage("/a");
 
@@ -58,7 +58,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void A_batch_of_reads_of_which_one_fails()
+    public void MultiRead_with_one_failed_read_matches_the_captured_frames()
     {
         var message = new MultiReadMessage(s_noChroot, [.. new ReadBatch().GetData("/a").GetChildren("/").GetData("/no").Parts]);
 
@@ -78,7 +78,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Adding_a_watch_of_a_subtree() =>
+    public void Recursive_addWatch_matches_the_captured_frame() =>
         TestVectorTests.AssertFrame<AddWatchMessage, Nothing>(
             "00000012 00000007 0000006a 00000002 2f61 00000001",
             7,
@@ -86,7 +86,7 @@ public sealed class CapturedFrameTests
         );
 
     [Fact]
-    public void Asking_for_watches() =>
+    public void CheckWatches_matches_the_captured_frame() =>
         TestVectorTests.AssertFrame<CheckWatchesMessage, bool>(
             "00000012 00000008 00000011 00000002 2f61 00000003",
             8,
@@ -94,7 +94,7 @@ public sealed class CapturedFrameTests
         );
 
     [Fact]
-    public void Removing_watches() =>
+    public void RemoveWatches_matches_the_captured_frame() =>
         TestVectorTests.AssertFrame<CheckWatchesMessage, bool>(
             "00000012 00000009 00000012 00000002 2f61 00000003",
             9,
@@ -102,7 +102,7 @@ public sealed class CapturedFrameTests
         );
 
     [Fact]
-    public void That_no_watch_was_found_is_an_answer_and_no_failure()
+    public void NoWatcher_error_is_decoded_as_false()
     {
         IMessage<bool> message = new CheckWatchesMessage("/a", WatcherType.Any, remove: true);
 
@@ -111,7 +111,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Adding_a_server_to_the_ensemble() =>
+    public void Reconfig_request_matches_the_captured_frame() =>
         TestVectorTests.AssertFrame<ReconfigMessage, NodeData>(
             "00000035 0000000b 00000010 00000019 7365727665722e323d683a313a323a6f627365727665723b33 ffffffff ffffffff ffffffffffffffff",
             11,
@@ -119,7 +119,7 @@ public sealed class CapturedFrameTests
         );
 
     [Fact]
-    public void The_configuration_that_a_reconfiguration_returns()
+    public void Reconfig_reply_decodes_to_the_new_configuration()
     {
         const string config =
             "server.1=127.0.0.1:26051:31003:participant;127.0.0.1:25024\n"
@@ -141,9 +141,9 @@ public sealed class CapturedFrameTests
         Assert.Equal(new Stat(0, 0x10000000a, 0, 0x1a1fe04682a, -1, 0, -1, 0, 194, 0, 0), reply.Stat);
     }
 
-    /// <summary>As captured, but for the number of the request: this client registers watches under one of their own.</summary>
+    /// <summary>The expected frame differs from the capture only in its xid: this client uses the reserved xid -8.</summary>
     [Fact]
-    public void Registering_persistent_watches_on_a_new_connection()
+    public void SetWatches2_matches_the_captured_frame()
     {
         using var writer = new JuteWriter();
 
@@ -158,7 +158,7 @@ public sealed class CapturedFrameTests
     }
 
     [Fact]
-    public void Watches_of_children_that_must_come_after_recursive_ones_get_a_frame_of_their_own()
+    public void Child_watch_listed_after_a_recursive_watch_gets_a_separate_frame()
     {
         using var writer = new JuteWriter();
 

@@ -7,7 +7,7 @@ namespace LockService.ZooKeeper.Tests.Protocol;
 public sealed class DigestMd5Tests
 {
     [Fact]
-    public void Names_with_quotes_and_backslashes_are_quoted_and_the_proof_covers_them_plain()
+    public void Response_escapes_quotes_and_backslashes()
     {
         byte[] challenge = Encoding.ASCII.GetBytes(
             "realm=\"zk-sasl-md5\",nonce=\"a\\\"b\\\\c\",charset=utf-8,algorithm=md5-sess,qop=\"auth-int,auth\""
@@ -27,15 +27,15 @@ public sealed class DigestMd5Tests
     [InlineData("realm=\"r\",algorithm=md5-sess")]
     [InlineData("nonce=\"n\",algorithm=md5")]
     [InlineData("nonce=\"n\",algorithm=md5-sess,qop=\"auth-conf\"")]
-    public void A_challenge_for_something_else_is_refused(string challenge) =>
+    public void Unsupported_or_malformed_challenge_is_rejected(string challenge) =>
         Assert.Throws<ProtocolException>(() => new DigestMd5(new UserPassword("u", "p"), Encoding.ASCII.GetBytes(challenge), "client"));
 
     [Fact]
-    public void The_id_of_a_digest_user_is_the_servers_own() =>
+    public void DigestId_matches_the_value_that_the_server_computes() =>
         Assert.Equal("bob:ikIaKsbtGweaHnb/jKn7OHqbunM=", new UserPassword("bob", "pw").DigestId);
 
     [Fact]
-    public void An_auth_packet()
+    public void Auth_packet_matches_the_test_vector()
     {
         using var writer = new JuteWriter();
 
@@ -53,6 +53,6 @@ public sealed class DigestMd5Tests
     [InlineData("a", "ö")]
     [InlineData("", "pw")]
     [InlineData("a", "")]
-    public void Names_and_passwords_that_servers_would_take_for_others_are_refused(string user, string password) =>
+    public void Empty_or_non_ASCII_credentials_and_user_names_with_a_colon_are_rejected(string user, string password) =>
         Assert.Throws<ArgumentException>(() => new UserPassword(user, password));
 }

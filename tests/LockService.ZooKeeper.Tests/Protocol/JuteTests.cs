@@ -10,7 +10,7 @@ public sealed class JuteTests(ITestOutputHelper output)
     private static readonly MultiMessage s_twoDeletions = new(new Chroot(""), [.. new Transaction().Delete("/a").Delete("/b").Parts]);
 
     [Fact]
-    public void What_was_written_reads_back()
+    public void Written_values_round_trip()
     {
         using var writer = new JuteWriter();
         writer.WriteBool(true);
@@ -42,7 +42,7 @@ public sealed class JuteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_string_with_surrogates_written_one_by_one_does_not_fail()
+    public void CESU_8_surrogate_pair_is_decoded_without_an_error()
     {
         var reader = new JuteReader(TestVectorTests.Hex("00000006 eda0bdedb880"));
 
@@ -88,7 +88,7 @@ public sealed class JuteTests(ITestOutputHelper output)
     [InlineData("00000002 00 00000000 00000002 00 00000000")]
     [InlineData("ffffffff 00 fffffffe fffffffe ffffffff 00 fffffffe fffffffe ffffffff01ffffffff")]
     [InlineData("ffffffff 00 00000000 00000000 ffffffff 00 00000000 00000000 ffffffff01ffffffff")]
-    public void A_multi_reply_that_fits_no_outcome_is_a_protocol_error(string hex) =>
+    public void Inconsistent_multi_reply_is_a_protocol_error(string hex) =>
         AssertMalformed(hex, static (ref JuteReader reader) => s_twoDeletions.ReadFrom(ref reader));
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class JuteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Random_bytes_give_a_value_or_a_protocol_error_and_nothing_else()
+    public void Random_bytes_decode_or_throw_only_ProtocolException()
     {
         int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
@@ -108,7 +108,7 @@ public sealed class JuteTests(ITestOutputHelper output)
         for (int i = 0; i < 20_000; i++)
         {
             random.NextBytes(bytes);
-            // Small lengths are where the interesting paths are.
+            // Keep the first length field small, so that decoding gets past it.
             bytes.AsSpan(0, 3).Clear();
             try
             {
@@ -122,7 +122,7 @@ public sealed class JuteTests(ITestOutputHelper output)
             }
             catch (ProtocolException)
             {
-                // The expected answer to nonsense.
+                // The expected result for invalid input.
             }
             catch (Exception e)
             {

@@ -5,10 +5,12 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests.Protocol;
 
-/// <summary>What holds for arbitrary bytes and arbitrary values. A failure prints the smallest case and the seed to repeat it.</summary>
+/// <summary>Property-based tests of the codec. A failure prints the shrunk input and the seed that reproduces it.</summary>
 public sealed class PropertyTests
 {
-    /// <summary>What one value read from a few bytes may take; a length that was believed would take gigabytes.</summary>
+    /// <summary>
+    /// The bytes that decoding may allocate per input byte. A decoder that trusted a length field would allocate gigabytes.
+    /// </summary>
     private const long AllowedPerByte = 64;
 
     private static readonly Chroot s_chroot = new("/chroot");
@@ -20,7 +22,7 @@ public sealed class PropertyTests
 
     private static readonly MultiReadMessage s_batch = new(s_chroot, [.. new ReadBatch().GetData("/a").GetChildren("/b").Parts]);
 
-    /// <summary>Bytes as a hostile or broken server may send them: mostly small numbers, which lead deeper than noise does.</summary>
+    /// <summary>Random input biased towards small values, which get further into the decoders than uniform noise.</summary>
     private static readonly Gen<byte[]> s_bytes = Gen.Frequency<byte>(
             (3, Gen.Constant((byte)0)),
             (2, Gen.Choose(0, 22).Select(b => (byte)b)),
@@ -50,7 +52,7 @@ public sealed class PropertyTests
 
     [Theory]
     [MemberData(nameof(Readers))]
-    public void Arbitrary_bytes_give_a_value_or_a_protocol_error_and_take_memory_in_proportion(string what)
+    public void Arbitrary_bytes_decode_or_throw_ProtocolException_with_bounded_allocation(string what)
     {
         Read read = s_readers[what];
 
@@ -71,7 +73,7 @@ public sealed class PropertyTests
     }
 
     [Fact]
-    public void Whatever_was_written_reads_back() =>
+    public void Arbitrary_numbers_and_buffers_round_trip() =>
         Check.One(
             Config.QuickThrowOnFailure,
             Prop.ForAll<int, long, byte[]>(
@@ -93,12 +95,12 @@ public sealed class PropertyTests
         );
 
     [Fact]
-    public void Whatever_texts_were_written_read_back() =>
+    public void Arbitrary_strings_and_ACLs_round_trip() =>
         Check.One(
             Config.QuickThrowOnFailure,
             Prop.ForAll<NonNull<string>[]>(texts =>
             {
-                // Half a surrogate pair is no text, and has no encoding.
+                // Remove surrogates, because an unpaired one has no UTF-8 encoding.
                 string[] valid = [.. texts.Select(text => new string([.. text.Get.Where(c => !char.IsSurrogate(c))]))];
                 using var writer = new JuteWriter();
                 writer.WriteStrings(valid);
@@ -111,7 +113,7 @@ public sealed class PropertyTests
         );
 
     [Fact]
-    public void Whatever_a_connect_response_says_reads_back() =>
+    public void Arbitrary_connect_responses_round_trip() =>
         Check.One(
             Config.QuickThrowOnFailure,
             Prop.ForAll<int, long, byte[]>(

@@ -4,13 +4,13 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests.Protocol;
 
-/// <summary>Whole frames as they were seen between the Java client and a real server.</summary>
+/// <summary>Checks the codec against frames captured between the Java client and a real server.</summary>
 public sealed class TestVectorTests
 {
     private static readonly Chroot s_noChroot = new("");
 
     [Fact]
-    public void A_connect_request_for_a_new_session()
+    public void Connect_request_for_a_new_session_matches_the_test_vector()
     {
         using var writer = new JuteWriter();
 
@@ -20,7 +20,7 @@ public sealed class TestVectorTests
     }
 
     [Fact]
-    public void A_connect_response_that_says_expired()
+    public void Connect_response_for_an_expired_session_decodes_to_zero_timeout_and_id()
     {
         ConnectResponse response = ReadConnectResponse("00000000 00000000 0000000000000000 00000010 00000000000000000000000000000000 00");
 
@@ -41,7 +41,7 @@ public sealed class TestVectorTests
     }
 
     [Fact]
-    public void A_ping()
+    public void Ping_matches_the_test_vector()
     {
         using var writer = new JuteWriter();
 
@@ -51,7 +51,7 @@ public sealed class TestVectorTests
     }
 
     [Fact]
-    public void The_creation_of_an_ephemeral_sequential_node() =>
+    public void Ephemeral_sequential_create_matches_the_test_vector() =>
         AssertFrame(
             "00000032 00000001 0000000f 00000002 2f61 00000001 78 00000001 0000001f 00000005 776f726c64 00000006 616e796f6e65 00000003",
             1,
@@ -59,15 +59,15 @@ public sealed class TestVectorTests
         );
 
     [Fact]
-    public void An_exists_with_a_watch() =>
+    public void Exists_with_a_watch_matches_the_test_vector() =>
         AssertFrame<ExistsMessage, Stat?>("0000000f 00000002 00000003 00000002 2f61 01", 2, new ExistsMessage("/a", () => true));
 
     [Fact]
-    public void A_deletion_of_any_version() =>
+    public void Unconditional_delete_matches_the_test_vector() =>
         AssertFrame<DeleteMessage, Nothing>("00000012 00000003 00000002 00000002 2f61 ffffffff", 3, new DeleteMessage("/a", -1));
 
     [Fact]
-    public void A_multi_of_a_check_and_a_deletion()
+    public void Multi_with_check_and_delete_matches_the_test_vector()
     {
         Transaction transaction = new Transaction().Check("/a", 5).Delete("/a");
 
@@ -79,10 +79,11 @@ public sealed class TestVectorTests
     }
 
     [Fact]
-    public void A_close_of_the_session() => AssertFrame<CloseSessionMessage, Nothing>("00000008 00000005 fffffff5", 5, default);
+    public void CloseSession_matches_the_test_vector() =>
+        AssertFrame<CloseSessionMessage, Nothing>("00000008 00000005 fffffff5", 5, default);
 
     [Fact]
-    public void The_reply_to_a_multi_that_failed_at_its_check()
+    public void Failed_multi_reply_decodes_to_the_error_and_index_of_the_failed_check()
     {
         TransactionPart[] parts = [.. new Transaction().Check("/a", 5).Delete("/a").Parts];
         var body = new JuteReader(Hex("ffffffff00ffffff99 ffffff99 ffffffff00fffffffe fffffffe ffffffff01ffffffff"));

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests.Session;
 
-/// <summary>How fast and how often a session tries to connect.</summary>
+/// <summary>The delays between connection attempts.</summary>
 public sealed class BackoffTests
 {
     private static readonly TimeSpan s_minute = TimeSpan.FromMinutes(1);
@@ -12,7 +12,7 @@ public sealed class BackoffTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public void After_a_connection_that_lasted_the_next_attempt_is_made_at_once()
+    public void No_delay_after_a_stable_connection()
     {
         var backoff = new Backoff(_clock);
         for (int i = 0; i < 20; i++)
@@ -23,7 +23,7 @@ public sealed class BackoffTests
     }
 
     [Fact]
-    public void N13_After_one_dead_address_the_next_is_tried_within_a_second()
+    public void Next_server_is_tried_within_a_second_after_one_failure()
     {
         var backoff = new Backoff(_clock);
         TimeSpan pause = backoff.After(s_minute, roundEnded: false) + backoff.After(TimeSpan.Zero, roundEnded: false);
@@ -35,18 +35,18 @@ public sealed class BackoffTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(7)]
-    public void Z30_Servers_that_refuse_at_once_see_one_attempt_a_second_at_most(int servers) =>
+    public void Immediate_failures_cause_at_most_60_attempts_per_minute(int servers) =>
         Assert.InRange(AttemptsInAMinute(servers, lasting: TimeSpan.Zero), 30, 60);
 
     [Theory]
     [InlineData(0.9)]
     [InlineData(1)]
     [InlineData(1.1)]
-    public void Z30_Nor_do_those_that_drop_every_third_connection_after_a_while_see_more(double lasting) =>
+    public void Short_lived_connections_cause_at_most_60_attempts_per_minute(double lasting) =>
         Assert.InRange(AttemptsInAMinute(servers: 3, TimeSpan.FromSeconds(lasting)), 30, 60);
 
     [Fact]
-    public void Z30_Sessions_that_lost_their_connection_together_do_not_come_back_together()
+    public void Jitter_spreads_the_reconnects_of_different_sessions()
     {
         TimeSpan[] pauses = [.. Enumerable.Range(0, 100).Select(_ => NinthPause(new Backoff(_clock)))];
 
@@ -55,7 +55,7 @@ public sealed class BackoffTests
 
         static TimeSpan NinthPause(Backoff backoff)
         {
-            for (int i = 0; i < Backoff.Account; i++)
+            for (int i = 0; i < Backoff.BurstSize; i++)
             {
                 backoff.After(TimeSpan.Zero, roundEnded: false);
             }
@@ -64,7 +64,9 @@ public sealed class BackoffTests
         }
     }
 
-    /// <summary>Counts attempts over the first minute of which every third one makes a connection that lasts as long as told.</summary>
+    /// <summary>
+    /// Counts the attempts in one minute, if every third attempt yields a connection that lasts for <paramref name="lasting"/>.
+    /// </summary>
     private int AttemptsInAMinute(int servers, TimeSpan lasting)
     {
         var backoff = new Backoff(_clock);

@@ -5,13 +5,13 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests.Session;
 
-/// <summary>What meets in a request: its caller, his cancellation, and the session's thread.</summary>
+/// <summary>The race between registering a request's cancellation callback and completing the request.</summary>
 public sealed class PendingRequestTests
 {
     private const int Rounds = 20_000;
 
     [Fact]
-    public async Task A_request_that_is_answered_while_its_cancellation_is_registered_is_let_go_by_the_token()
+    public async Task Completion_racing_with_CancelWith_does_not_leak_the_token_registration()
     {
         using var lasting = new CancellationTokenSource();
         var queue = new RequestQueue(10, 10, TimeProvider.System);
@@ -31,7 +31,7 @@ public sealed class PendingRequestTests
                     Thread.SpinWait(1);
                 }
 
-                // The answer is to meet the registration at every point of it.
+                // Vary the delay, so that the completion hits different points of the registration.
                 Thread.SpinWait(round % 40);
                 var nothing = new JuteReader([]);
                 requests[round].Complete(ErrorCode.Ok, ref nothing, watches);
@@ -48,13 +48,13 @@ public sealed class PendingRequestTests
             requests[round].CancelWith(queue, lasting.Token);
             Assert.True(
                 SpinWait.SpinUntil(() => Volatile.Read(ref answered) == round, Eventually.DefaultDeadline),
-                "the session's thread goes on"
+                "the session thread completes the request"
             );
         }
 
         await lasting.CancelAsync();
 
-        // Nobody has claimed them for sending, so that each that the token still knew of was given up by it.
+        // No request was claimed for sending, so a leaked registration would have marked its request as abandoned.
         Assert.Equal(0, requests.Count(request => request.IsAbandoned));
     }
 }

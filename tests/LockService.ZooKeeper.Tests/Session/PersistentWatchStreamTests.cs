@@ -4,14 +4,17 @@ using Xunit;
 
 namespace LockService.ZooKeeper.Tests.Session;
 
-/// <summary>What the session's thread puts into a persistent watch, and what its reader gets, who takes it out at the same time.</summary>
+/// <summary>The race between the session thread, which writes a persistent watch's events, and the consumer that reads them.</summary>
 public sealed class PersistentWatchStreamTests
 {
-    /// <summary>At 500 points of the reader's awakening, ten times each, or a hundred times with LOCKSERVICE_LONG=1.</summary>
-    private static readonly int s_rounds = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 50_000 : 5_000;
+    [Fact]
+    public Task Gap_is_not_lost_when_the_consumer_drains_the_full_buffer_concurrently() => RaceAsync(rounds: 5_000);
 
     [Fact]
-    public async Task A_gap_is_reported_also_when_the_reader_empties_the_full_buffer_at_that_moment()
+    [Trait("Category", "Long")]
+    public Task Gap_is_not_lost_in_50000_races_with_the_consumer() => RaceAsync(rounds: 50_000);
+
+    private static async Task RaceAsync(int rounds)
     {
         using var watch = new PersistentWatch("/n", WatchScope.Node, 1, new Chroot(""), (_, _) => Task.CompletedTask);
         int gaps = 0;
@@ -26,10 +29,10 @@ public sealed class PersistentWatchStreamTests
             }
         });
 
-        for (int round = 0; round < s_rounds; round++)
+        for (int round = 0; round < rounds; round++)
         {
             watch.Report(WatchEventType.NodeDataChanged, "/n");
-            // The reader takes some time to wake up, and is to meet the next report at every point of it.
+            // Vary the delay, so that the gap hits different points of the consumer's wake-up.
             Thread.SpinWait(round % 500);
             watch.ReportGap();
             if (!SpinWait.SpinUntil(() => Volatile.Read(ref gaps) > round, Eventually.DefaultDeadline))
@@ -40,6 +43,6 @@ public sealed class PersistentWatchStreamTests
 
         watch.Dispose();
         await Eventually.CompletesAsync("the stream ends", reading);
-        Assert.Equal(s_rounds, gaps);
+        Assert.Equal(rounds, gaps);
     }
 }

@@ -23,12 +23,12 @@ public sealed class FrameConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_memory_of_a_large_frame_is_given_back_with_the_next_small_one()
+    public async Task Large_receive_buffer_is_released_after_the_next_small_frame()
     {
         Task sending = SendAsync(8 * 1024 * 1024);
         Assert.Equal(8 * 1024 * 1024, _connection.ReadFrame().Length);
         await sending;
-        Assert.True(_connection.BufferBytes >= 8 * 1024 * 1024, "it was held");
+        Assert.True(_connection.BufferBytes >= 8 * 1024 * 1024, "the buffer has grown");
 
         await SendAsync(10);
         Assert.Equal(10, _connection.ReadFrame().Length);
@@ -37,7 +37,7 @@ public sealed class FrameConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Frames_of_all_sizes_around_the_buffers_come_out_as_they_went_in()
+    public async Task Frames_around_the_buffer_size_round_trip()
     {
         int[] sizes = [0, 1, 65_531, 65_532, 65_533, 65_536, 3, 131_072, 2_000_000, 7, 65_000, 65_000, 0];
         Task sending = Task.Run(async () =>
@@ -59,7 +59,7 @@ public sealed class FrameConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_that_trickles_bytes_cannot_make_the_opening_last()
+    public async Task Trickled_bytes_do_not_extend_the_handshake_deadline()
     {
         TimeSpan opening = TimeSpan.FromMilliseconds(500);
         var server = new ServerAddress("localhost", (IPEndPoint)_listener.LocalEndpoint);
@@ -72,7 +72,7 @@ public sealed class FrameConnectionTests : IDisposable
 
         SocketException failure = Assert.Throws<SocketException>(() => connection.ReadFrame().Length);
 
-        // A frame of the length that the bytes announce would take most of a minute.
+        // Without a total deadline, the announced 1024 bytes would take about 50 s to arrive.
         Assert.Equal(SocketError.TimedOut, failure.SocketErrorCode);
         Assert.InRange(TimeProvider.System.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(10));
         await stop.CancelAsync();
@@ -80,7 +80,7 @@ public sealed class FrameConnectionTests : IDisposable
     }
 
     [Fact]
-    public void A_connection_that_was_aborted_before_does_not_open()
+    public void Open_fails_after_Abort()
     {
         var server = new ServerAddress("localhost", (IPEndPoint)_listener.LocalEndpoint);
         using var connection = new FrameConnection(server, 1024, TimeProvider.System);
@@ -120,7 +120,7 @@ public sealed class FrameConnectionTests : IDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
-            // The other side has had enough.
+            // The test has ended or closed the connection.
         }
     }
 }

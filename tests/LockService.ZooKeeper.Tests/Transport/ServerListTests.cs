@@ -11,7 +11,7 @@ public sealed class ServerListTests
     private static readonly IPAddress s_two = IPAddress.Parse("10.0.0.2");
 
     [Fact]
-    public void All_addresses_of_a_name_come_before_the_next_name_and_the_last_ends_the_round()
+    public void All_addresses_of_a_host_are_tried_before_the_next_host()
     {
         ServerList servers = Servers("a:1,b:2", _ => [s_one, s_two]);
 
@@ -24,7 +24,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void A_new_list_counts_from_the_next_address()
+    public void Replace_takes_effect_with_the_next_address()
     {
         ServerList servers = Servers("a:1,b:2", _ => [s_one, s_two]);
         Next(servers);
@@ -36,7 +36,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void A_name_is_resolved_anew_each_time()
+    public void Host_name_is_resolved_again_in_every_round()
     {
         var answers = new Queue<IPAddress>([s_one, s_two]);
         ServerList servers = Servers("a:1", _ => [answers.Dequeue()]);
@@ -46,7 +46,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void A_name_service_that_fails_is_replaced_by_its_last_answer()
+    public void DNS_failure_falls_back_to_the_last_known_addresses()
     {
         bool fails = false;
         ServerList servers = Servers("a:1", _ => fails ? throw new SocketException((int)SocketError.TryAgain) : [s_one]);
@@ -58,7 +58,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void A_name_service_that_does_not_answer_is_not_waited_for()
+    public void Hanging_DNS_lookup_times_out()
     {
         using var release = new ManualResetEventSlim();
         bool hangs = false;
@@ -86,7 +86,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void A_name_without_addresses_is_a_failure_like_others()
+    public void Unknown_host_throws_SocketException_naming_the_host()
     {
         ServerList servers = Servers("a:1", _ => throw new SocketException((int)SocketError.HostNotFound));
 

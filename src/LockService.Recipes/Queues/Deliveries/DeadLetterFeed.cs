@@ -1,33 +1,34 @@
-using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes.Queueing.Deliveries;
+namespace LockService.Recipes.Queues.Deliveries;
 
 /// <summary>
-/// Tells whoever follows a queue of its dead letters. The transaction that makes one also creates a node below the queue's whose name has the message's id, and
-/// deletes that: nothing of it ever stays, but watches report the name.
+/// Publishes an event for each new dead letter. The transaction that dead-letters a message also creates and deletes a child of the queue's
+/// pointer, named after the message. That leaves nothing behind but triggers the feed's watch.
 /// </summary>
-internal sealed class DeadLetterFeed(RecipeServices services, string queue, string path) : Feed<QueueEvent>(services, path)
+internal sealed class DeadLetterFeed(string queue, string path) : Feed<QueueEvent>(path)
 {
     private const string Prefix = "dead-";
 
     protected override QueueEvent Resync => new(QueueEventType.Resync, queue);
 
-    internal static void AddNotice(AtomicWrite unit, QueueTree tree, MessageName name)
+    internal static void AddNotice(AtomicWrite write, QueueTree tree, MessageName name)
     {
-        string notice = $"{tree.Pointer}/{Prefix}{DeliveryId.MessageId(tree.Life, name)}";
-        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+        string notice = $"{tree.Pointer}/{Prefix}{DeliveryId.MessageId(tree.Incarnation, name)}";
+        write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
     protected override bool IsWanted(string name) => false;
 
     protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes)
     {
-        // There is no state to begin with.
+        // This feed has no state.
     }
 
-    protected override void TakeIn(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
+    protected override void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
     {
         if (type == WatchEventType.NodeCreated && name.StartsWith(Prefix, StringComparison.Ordinal))
         {
@@ -35,5 +36,5 @@ internal sealed class DeadLetterFeed(RecipeServices services, string queue, stri
         }
     }
 
-    protected override TimeSpan? TellWhatIsDue() => null;
+    protected override TimeSpan? EmitDueEvents() => null;
 }

@@ -1,60 +1,100 @@
-using LockService.Recipes.Queueing.Backlog;
-using LockService.Recipes.Queueing.Deliveries;
+using LockService.Recipes.Engine;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
-namespace LockService.Recipes.Queueing.Dequeueing;
+namespace LockService.Recipes.Queues.Dequeueing;
 
-/// <summary>
-/// Takes messages of one queue for all callers of this instance that want some, in the order of their arrival. One look at the queue serves all of
-/// them, and one unit leases what they get; without it they would all reach for the same oldest message.
-/// </summary>
+/// <summary>Serves this instance's dequeues on one queue, in arrival order.</summary>
+/// <remarks>
+/// <para>
+/// Separate dequeues would all race for the oldest message. Instead, one loop takes messages for all waiting requests from the
+/// <see cref="ReadyWindow"/> and leases them in one write. If another instance was faster, the write conflicts, the window is read again,
+/// and <see cref="ConflictRetry"/> asks the other instances for a turn.
+/// </para>
+/// <para>
+/// Threading: the loop runs while there are requests, and owns the window. Other threads add requests, post updates to the window and
+/// signal the loop. Invariants: a request gets an empty result only after a linearizable read that began after it arrived; and every
+/// iteration completes a request, loads a segment, waits, or counts as a retry that fails the requests past their deadline.
+/// </para>
+/// </remarks>
 internal sealed class DequeueLoop
 {
-    /// <summary>Messages taken at once; two operations each, which leaves room in a batch for others.</summary>
+    /// <summary>The most messages in one write. At two operations each, they leave space in the batch for other writes.</summary>
     private const int MaxTaken = 90;
 
-    /// <summary>How often the queue is looked at although nothing was heard of it: a watch may be late, and messages come to their ends.</summary>
-    private static readonly TimeSpan s_lookAgain = TimeSpan.FromSeconds(1);
+    /// <summary>By then four requests for a turn have not helped, so the cause is probably not another consumer.</summary>
+    private const int ConflictsBeforeBackoff = 8;
 
-    /// <summary>How long the queue is followed after the last caller came.</summary>
-    private static readonly TimeSpan s_following = TimeSpan.FromSeconds(2);
+    private const int ConflictsBeforeAsking = 2;
 
-    private readonly KnownQueue _queue;
-    private readonly QueueServices _services;
-    private readonly DeliveryMoves _moves;
+    /// <summary>How often waiting requests read the queue without a watch event, in case an event is late.</summary>
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long the queue stays watched after the last request arrived.</summary>
+    private static readonly TimeSpan s_watchLinger = TimeSpan.FromSeconds(2);
+
+    private readonly CachedQueue _queue;
     private readonly ReadyWindow _window;
-    private readonly Leasing _leasing;
-    private readonly Turns _turns;
-    private readonly QueueFollower _follower;
+    private readonly MessageLeaser _leaser;
+    private readonly StoreReader _store;
+    private readonly SharedClock _sharedClock;
+    private readonly InstanceLifetime _lifetime;
+    private readonly CoordinationOptions _options;
+    private readonly TimeProvider _clock;
+    private readonly TurnTaking _turns;
+    private readonly ConflictRetry _retry;
+    private readonly QueueWatcher _watcher;
     private readonly Lock _gate = new();
-    private readonly List<PendingDequeue> _takers = [];
+    private readonly List<PendingDequeue> _requests = [];
     private TaskCompletionSource _signal = NewSignal();
     private bool _running;
-    private bool _mustLook;
+    private bool _mustRefresh;
     private long _lastWanted;
 
-    internal DequeueLoop(KnownQueue queue, QueueServices services, DeliveryMoves moves)
+    /// <summary>The version of <see cref="QueueTree.Returns"/> that the watcher reported last. Only the watcher's callback uses it.</summary>
+    private int? _watchedVersion;
+
+    internal DequeueLoop(
+        CachedQueue queue,
+        ReadyWindow window,
+        MessageLeaser leaser,
+        StoreReader store,
+        CommitPipelines pipelines,
+        SharedClock sharedClock,
+        InstanceLifetime lifetime,
+        CoordinationOptions options,
+        TimeProvider clock
+    )
     {
         _queue = queue;
-        _services = services;
-        _moves = moves;
-        _window = new ReadyWindow(queue, services);
-        _leasing = new Leasing(services, moves);
-        _turns = new Turns(services);
-        _follower = new QueueFollower(queue, services, Hear, IsWanted);
+        _window = window;
+        _leaser = leaser;
+        _store = store;
+        _sharedClock = sharedClock;
+        _lifetime = lifetime;
+        _options = options;
+        _clock = clock;
+        _turns = TurnTaking.OnRequest(clock);
+        _retry = new ConflictRetry(pipelines, clock, ConflictsBeforeAsking, ConflictsBeforeBackoff);
+        _watcher = new QueueWatcher(queue, store, clock, OnWatched, IsWanted);
     }
 
-    /// <summary>Whether no caller wants messages.</summary>
+    /// <summary>Whether no dequeue request is pending.</summary>
     internal bool IsIdle => !Volatile.Read(ref _running);
 
-    /// <summary>A caller wants messages.</summary>
-    internal void Add(PendingDequeue taker)
+    /// <summary>Adds a request, and starts the loop if it is not running.</summary>
+    internal void Add(PendingDequeue request)
     {
         lock (_gate)
         {
-            _takers.Add(taker);
+            _requests.Add(request);
             _signal.TrySetResult();
-            _lastWanted = _services.Clock.GetTimestamp();
+            _lastWanted = _clock.GetTimestamp();
             if (_running)
             {
                 return;
@@ -63,39 +103,46 @@ internal sealed class DequeueLoop
             _running = true;
         }
 
-        _turns.Begin();
-        // If the queue was not followed until now, nothing is known of what other instances did.
-        _mustLook |= _follower.Start();
+        _turns.BeginWaiting();
+        // If the queue was not being watched, changes by other instances have been missed.
+        _mustRefresh |= _watcher.Start();
         _ = RunAsync();
     }
 
-    /// <summary>This instance has enqueued messages, in one unit.</summary>
-    internal void Enqueued(string life, IReadOnlyList<EnqueuedMessage> messages, long committedAtMs)
+    /// <summary>Reports messages that this instance has enqueued in one write.</summary>
+    internal void Enqueued(string incarnation, IReadOnlyList<EnqueuedMessage> messages, long committedAtMs)
     {
-        _window.Enqueued(life, messages, committedAtMs);
+        _window.Enqueued(incarnation, messages, committedAtMs);
         Signal();
     }
 
     /// <inheritdoc cref="ReadyWindow.Returned"/>
-    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid)
+    internal void Returned(string incarnation, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid)
     {
-        _window.Returned(life, messages, done, zxid);
+        _window.Returned(incarnation, messages, done, zxid);
         Signal();
     }
 
-    /// <summary>The follower has looked at the queue, behind a watch.</summary>
-    private void Hear(FollowedQueue? queue)
+    /// <summary>Called when the watcher has read the queue.</summary>
+    private void OnWatched(WatchedQueue? queue)
     {
         if (queue is not null)
         {
             _window.Seen(queue.Client, queue.Tail, queue.Returns.Stat.Version);
-            _turns.Hear(queue.Returns);
+
+            // The znode keeps the last notice, so the first read, or one after a change of the tail, may return an old one.
+            bool hasChanged = _watchedVersion is { } version && version != queue.Returns.Stat.Version;
+            _watchedVersion = queue.Returns.Stat.Version;
+            if (hasChanged && TurnNotice.Parse(queue.Returns.Data.Span) is { } notice)
+            {
+                _turns.OnTurnRequested(notice.Pause, notice.Waited);
+            }
         }
 
         Signal();
     }
 
-    /// <summary>Callers that wait are served again, or refused if this instance is shutting down.</summary>
+    /// <summary>Wakes the loop, so that it serves the waiting requests again or fails them during shutdown.</summary>
     internal void Signal()
     {
         lock (_gate)
@@ -108,175 +155,187 @@ internal sealed class DequeueLoop
     {
         lock (_gate)
         {
-            return _running || _services.Clock.GetElapsedTime(_lastWanted) < s_following;
+            return _running || _clock.GetElapsedTime(_lastWanted) < s_watchLinger;
         }
     }
 
     private async Task RunAsync()
     {
-        while (Present(out Task signal) is { Count: > 0 } takers)
+        while (Present(out Task signal) is { Count: > 0 } requests)
         {
             try
             {
-                await ServeAsync(takers, signal).ConfigureAwait(false);
+                await ServeAsync(requests, signal);
             }
             catch (Exception e)
             {
                 _window.Reset();
-                takers.ForEach(taker => taker.TrySetException(e));
+                requests.ForEach(request => request.TrySetException(e));
             }
         }
     }
 
-    /// <summary>The callers that still want messages.</summary>
-    /// <param name="signal">Completes when another caller comes, or something happens to the queue, from now on.</param>
+    /// <summary>Returns the pending requests. If there are none, marks the loop as stopped.</summary>
+    /// <param name="signal">Completes at the next new request or change of the queue.</param>
     private List<PendingDequeue> Present(out Task signal)
     {
         lock (_gate)
         {
             _signal = NewSignal();
             signal = _signal.Task;
-            _takers.RemoveAll(taker => taker.Task.IsCompleted);
-            _running = _takers.Count > 0;
-            return [.. _takers];
+            _requests.RemoveAll(request => request.Task.IsCompleted);
+            _running = _requests.Count > 0;
+            return [.. _requests];
         }
     }
 
     /// <summary>
-    /// Takes what is there; if that is nothing, waits until there may be something. Callers that may have gone are left out until they are heard from: a
-    /// message would be delivered to nobody, and in the end be a dead letter that no consumer has seen.
+    /// Leases the ready messages, or waits until there may be some. Clients that have stopped responding are skipped, because a message
+    /// sent to one would use up a delivery attempt without being processed.
     /// </summary>
-    /// <exception cref="DrainingException">This instance is shutting down, and nothing is there for these callers.</exception>
-    private async Task ServeAsync(List<PendingDequeue> takers, Task signal)
+    /// <exception cref="DrainingException">This instance is shutting down and has no messages for these requests.</exception>
+    private async Task ServeAsync(List<PendingDequeue> requests, Task signal)
     {
-        bool isDraining = _services.Draining.IsCancellationRequested;
+        bool isDraining = _lifetime.Draining.IsCancellationRequested;
         if (isDraining)
         {
-            takers.FindAll(taker => taker.IsSuspected).ForEach(taker => taker.TrySetException(new DrainingException()));
+            requests.FindAll(request => request.IsSuspected).ForEach(request => request.TrySetException(new DrainingException()));
         }
-        else if (takers.RemoveAll(taker => taker.IsSuspected) > 0 && takers.Count == 0)
+        else if (requests.RemoveAll(request => request.IsSuspected) > 0 && requests.Count == 0)
         {
-            await signal.WaitAsync(s_lookAgain, _services.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await signal.WaitAsync(s_pollInterval, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return;
         }
 
-        bool look = _mustLook;
-        _mustLook = false;
-        if (await TakeAsync(takers, latest: false, refresh: look).ConfigureAwait(false))
+        bool refresh = _mustRefresh;
+        _mustRefresh = false;
+        if (await TakeAsync(requests, latest: false, refresh: refresh))
         {
             return;
         }
 
-        long now = _services.Clock.GetTimestamp();
-        if (takers.FindAll(taker => taker.WaitsUntil <= now) is { Count: > 0 } late)
+        long now = _clock.GetTimestamp();
+        if (requests.FindAll(request => request.WaitsUntil <= now) is { Count: > 0 } late)
         {
-            // A caller is told that there is nothing only after a look that began after it came, and that sees every change acknowledged before.
-            if (await TakeAsync(takers, latest: true, refresh: true).ConfigureAwait(false))
+            // An empty result must be linearizable, so confirm it with a synced read first.
+            if (await TakeAsync(requests, latest: true, refresh: true))
             {
                 return;
             }
 
-            late.ForEach(taker => taker.TrySetResult([]));
-            takers.RemoveAll(taker => taker.Task.IsCompleted);
+            late.ForEach(request => request.TrySetResult([]));
+            requests.RemoveAll(request => request.Task.IsCompleted);
         }
 
-        if (takers.Count > 0 && isDraining)
+        if (requests.Count > 0 && isDraining)
         {
             throw new DrainingException();
         }
 
-        if (takers.Count > 0)
+        if (requests.Count > 0)
         {
-            await WaitAsync(takers, signal).ConfigureAwait(false);
+            await WaitAsync(requests, signal);
         }
     }
 
-    /// <summary>Looks and takes, until it has taken something or nothing is ready.</summary>
-    /// <returns>False if nothing is ready.</returns>
-    private async Task<bool> TakeAsync(List<PendingDequeue> takers, bool latest, bool refresh)
+    /// <summary>Reads and leases, retrying after conflicts, until messages are leased or none is ready.</summary>
+    /// <returns>False if no message is ready.</returns>
+    private async Task<bool> TakeAsync(List<PendingDequeue> requests, bool latest, bool refresh)
     {
+        bool isRetry = false;
         while (true)
         {
-            await _turns.WaitAsync().ConfigureAwait(false);
-            takers.RemoveAll(taker => taker.Task.IsCompleted);
-            int wanted = Math.Min(MaxTaken, takers.Sum(taker => taker.Max));
+            await _turns.YieldAsync();
+            if (isRetry)
+            {
+                FailOverdue(requests);
+            }
+
+            requests.RemoveAll(request => request.Task.IsCompleted);
+            int wanted = Math.Min(MaxTaken, requests.Sum(request => request.Max));
             if (wanted == 0)
             {
                 return true;
             }
 
-            if (
-                (refresh || _window.Tail is null)
-                && !await ReadAsync((client, token) => _window.RefreshAsync(client, latest, token)).ConfigureAwait(false)
-            )
+            if (refresh || CurrentTail() is null)
             {
-                return false;
+                if (!await ReadAsync((client, token) => _window.RefreshAsync(client, latest, token)))
+                {
+                    return false;
+                }
             }
 
             refresh = false;
-            if (_queue.Tail is { Record.IsPaused: true })
+            isRetry = true;
+            if (CurrentTail() is not { } tail)
             {
-                // The follower hears of the end of that.
+                continue;
+            }
+
+            if (tail.Record.IsPaused)
+            {
+                // The watcher wakes the loop when the queue is resumed.
                 return false;
             }
 
-            List<ReadyMessage> ready = Take(wanted, out int? toLoad);
-            if (_window.Tail is not { } tail)
+            List<ReadyMessage> ready = _window.Take(wanted, out int? toLoad);
+            if (_window.Tail is null)
             {
-                // News have shown that what was known cannot be relied on.
+                // A change by another instance has invalidated the window.
                 continue;
             }
 
             if (toLoad is { } priority)
             {
-                // A segment is read as a whole, with what was taken out of the window and is not leased yet.
+                // Return the messages first. Loading reads a whole segment, and would otherwise add them a second time.
                 _window.PutBack(ready);
-                refresh = !await ReadAsync((client, token) => _window.LoadAsync(client, priority, token)).ConfigureAwait(false);
+                refresh = !await ReadAsync((client, token) => _window.LoadAsync(client, priority, token));
+                isRetry = refresh;
             }
             else if (ready.Count == 0)
             {
                 return false;
             }
-            else if (await TryLeaseAsync(tail, ready, takers).ConfigureAwait(false))
+            else if (await TryLeaseAsync(tail, ready, requests))
             {
                 return true;
             }
         }
     }
 
-    private List<ReadyMessage> Take(int max, out int? toLoad)
+    private void FailOverdue(List<PendingDequeue> requests)
     {
-        var expired = new List<ReadyMessage>();
-        List<ReadyMessage> ready = _window.Take(max, expired, out toLoad);
-        if (expired.Count > 0 && _window.Tail is { } tail)
+        foreach (PendingDequeue request in requests)
         {
-            _ = _moves.ExpireAsync(tail.Tree, expired);
+            if (_clock.GetElapsedTime(request.WaitsUntil) >= _options.StoreDeadline)
+            {
+                request.TrySetException(StoreUnavailableException.Overtaken());
+            }
         }
-
-        return ready;
     }
 
-    private async Task<bool> TryLeaseAsync(KnownTail tail, List<ReadyMessage> ready, List<PendingDequeue> takers)
+    private async Task<bool> TryLeaseAsync(VersionedTail tail, List<ReadyMessage> ready, List<PendingDequeue> requests)
     {
-        tail = Latest(tail);
-        if (tail.Record.IsPaused)
-        {
-            // It was paused a moment ago. The condition of the lease would be the count of pauses after that.
-            _window.PutBack(ready);
-            return false;
-        }
-
-        LeasingResult result = await _leasing.TryLeaseAsync(tail, Assign(tail.Tree, ready, takers)).ConfigureAwait(false);
+        long sentAt = _clock.GetTimestamp();
+        (LeasingResult result, long zxid) = await _leaser.TryLeaseAsync(tail, Assign(tail.Tree, ready, requests), _retry.HasAsked);
         switch (result)
         {
             case LeasingResult.Leased:
-                _turns.Succeed();
+                if (_retry.HasAsked)
+                {
+                    // The window would otherwise take our own notice for messages that another instance has returned.
+                    _window.Returned(tail.Tree.Incarnation, [], [], zxid);
+                }
+
+                _retry.Reset();
+                _turns.OnCommitted(sentAt);
                 return true;
-            case LeasingResult.Repeated:
+            case LeasingResult.Duplicate:
                 _window.PutBack(ready);
                 return false;
-            case LeasingResult.Refused:
-                await _turns.FailAsync(tail.Tree).ConfigureAwait(false);
+            case LeasingResult.Conflict:
+                await AfterConflictAsync(tail.Tree, _clock.GetElapsedTime(sentAt));
                 break;
         }
 
@@ -284,24 +343,46 @@ internal sealed class DequeueLoop
         return false;
     }
 
-    /// <summary>The tail that was seen last, which knows whether the queue was paused and resumed since the window was read.</summary>
-    private KnownTail Latest(KnownTail tail) => _queue.Tail is { } latest && latest.Tree.Life == tail.Tree.Life ? latest : tail;
+    private async Task AfterConflictAsync(QueueTree tree, TimeSpan writeTime)
+    {
+        try
+        {
+            await _retry.AfterConflictAsync(
+                tree.Backlog,
+                writeTime,
+                (request, pause) => new TurnNotice(pause, _turns.Waited).AddTo(request, tree),
+                recover: (_, _) => Task.CompletedTask,
+                Deadline.After(_options.StoreDeadline, _clock)
+            );
+        }
+        catch (CoordinationException)
+        {
+            // A lost request for a turn must not fail the dequeues. A later conflict asks again.
+        }
+    }
 
-    /// <summary>The caller that came first gets the first messages, as many as it wants.</summary>
-    private List<TakenMessage> Assign(QueueTree tree, List<ReadyMessage> ready, List<PendingDequeue> takers)
+    /// <summary>The queue's latest known tail; null if the window is empty or belongs to a queue that has since been deleted.</summary>
+    private VersionedTail? CurrentTail() =>
+        _queue.Tail is { } tail && tail.Tree.Incarnation == _window.Tail?.Tree.Incarnation ? tail : null;
+
+    /// <summary>Distributes messages in order: the oldest request gets the first messages, up to its maximum.</summary>
+    private List<TakenMessage> Assign(QueueTree tree, List<ReadyMessage> ready, List<PendingDequeue> requests)
     {
         var assigned = new List<TakenMessage>();
-        foreach (PendingDequeue taker in takers)
+        foreach (PendingDequeue request in requests)
         {
-            foreach (ReadyMessage message in ready.Skip(assigned.Count).Take(taker.Max))
+            foreach (ReadyMessage message in ready.Skip(assigned.Count).Take(request.Max))
             {
-                DeliveryId id = DeliveryId.New(tree.Life, message.Name);
+                DeliveryId id = DeliveryId.New(tree.Incarnation, message.Name);
                 assigned.Add(
                     new TakenMessage(
-                        taker,
+                        request,
                         message,
                         id,
-                        DeliveryRecord.Leased(message.Delivery?.Record, id, taker.Lease, taker.Owner, _services.Time.WallMs)
+                        DeliveryRecord.Leased(message.Delivery?.Record, id, request.Lease, request.Owner, _sharedClock.WallMs) with
+                        {
+                            Account = request.Account,
+                        }
                     )
                 );
             }
@@ -310,21 +391,19 @@ internal sealed class DequeueLoop
         return assigned;
     }
 
-    /// <summary>Waits for a sign that there may be something; if none comes for long, looks all the same.</summary>
-    private async Task WaitAsync(List<PendingDequeue> takers, Task signal)
+    /// <summary>Waits for a signal, the first request's timeout, or the poll interval.</summary>
+    private async Task WaitAsync(List<PendingDequeue> requests, Task signal)
     {
-        long nearest = takers.Min(taker => taker.WaitsUntil);
-        TimeSpan left = _services.Clock.GetElapsedTime(_services.Clock.GetTimestamp(), nearest);
-        TimeSpan pause = left < s_lookAgain ? left : s_lookAgain;
+        TimeSpan left = new Deadline(requests.Min(request => request.WaitsUntil)).Remaining(_clock);
+        TimeSpan pause = left < s_pollInterval ? left : s_pollInterval;
         if (pause > TimeSpan.Zero)
         {
-            await signal.WaitAsync(pause, _services.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _mustLook |= !signal.IsCompleted;
+            await signal.WaitAsync(pause, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _mustRefresh |= !signal.IsCompleted;
         }
     }
 
-    private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) =>
-        _services.Store.ReadAsync(read, CancellationToken.None);
+    private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) => _store.ReadAsync(read, CancellationToken.None);
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

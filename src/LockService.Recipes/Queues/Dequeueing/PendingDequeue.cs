@@ -1,39 +1,43 @@
 using System.Diagnostics;
-using LockService.Recipes.Queueing.Backlog;
-using LockService.Recipes.Store;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Telemetry;
 
-namespace LockService.Recipes.Queueing.Dequeueing;
+namespace LockService.Recipes.Queues.Dequeueing;
 
-/// <summary>A caller that wants messages; answered with none if there was none in time.</summary>
+/// <summary>A waiting dequeue request. It completes with an empty list on timeout.</summary>
 internal sealed class PendingDequeue(
     int max,
     TimeSpan lease,
     string? owner,
     long waitsUntil,
-    OutcomeRecord? record,
+    IdempotencyRecord? record,
     CallerLiveness? liveness
-) : SharedCall<IReadOnlyList<LeasedMessage>>
+) : BatchedRequest<IReadOnlyList<LeasedMessage>>
 {
     internal int Max => max;
 
-    /// <summary>What the caller's request is doing, if that is recorded.</summary>
+    /// <summary>The request's trace activity; null if it is not sampled.</summary>
     internal Activity? Caller { get; } = Tracing.Caller;
+
+    internal string? Account { get; } = StoreAccount.CurrentId;
 
     internal TimeSpan Lease => lease;
 
-    /// <summary>Who that is, for the history of the messages; null if it does not say.</summary>
+    /// <summary>The consumer's name for the delivery history; null for none.</summary>
     internal string? Owner => owner;
 
-    /// <summary>Until when the caller waits for a first message, as a timestamp of the clock.</summary>
+    /// <summary>The monotonic timestamp until which the request waits for a first message.</summary>
     internal long WaitsUntil => waitsUntil;
 
-    /// <summary>What the leasing must create along with it; null for nothing.</summary>
-    internal OutcomeRecord? Record => record;
+    /// <summary>The idempotency record to create together with the leases; null for none.</summary>
+    internal IdempotencyRecord? Record => record;
 
     /// <inheritdoc cref="CallerLiveness.IsSuspected"/>
     internal bool IsSuspected => liveness is { IsSuspected: true };
 }
 
-/// <summary>A message that is taken for a caller: as it was ready, its delivery, and the record of that once the message is leased.</summary>
+/// <summary>A ready message that is assigned to a request, with the lease id and the delivery record that leasing it will write.</summary>
 internal sealed record TakenMessage(PendingDequeue For, ReadyMessage Seen, DeliveryId Id, DeliveryRecord Record);

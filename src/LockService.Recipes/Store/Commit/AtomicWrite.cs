@@ -4,209 +4,210 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// Operations that belong together: all of them happen, in order, or none does. They may share a transaction with other units, and each operation
-/// sees what earlier ones did. May be submitted again once it was answered.
+/// A list of ZooKeeper operations that are applied in order, all or none. Several atomic writes may share one <c>multi</c> transaction, in
+/// which each operation sees the effects of earlier ones. A write may be submitted again after it has completed.
 /// </summary>
-/// <param name="resource">What the unit is about, such as the path of a lock; decides in which lanes it travels.</param>
-internal sealed class AtomicWrite(string resource)
+/// <param name="resource">The resource that the write changes, such as a lock's path. It selects the commit pipeline.</param>
+/// <param name="account">The account that pays for the operations, unless <see cref="ChargeTo"/> names another one.</param>
+internal sealed class AtomicWrite(string resource, string? account)
 {
-    /// <summary>Room for an operation's headers, ACL and the encoding's lengths.</summary>
+    /// <summary>An allowance for the encoded size of an operation's header, ACL and length fields.</summary>
     private const int OverheadBytes = 64;
 
-    /// <summary>Data up to here is small: that of counters, of most leases and messages.</summary>
-    private const int SmallBytes = 1024;
+    /// <summary>
+    /// The size assumed for the data that a <c>setData</c> replaces, so that updates of small values pass in a full store.
+    /// </summary>
+    internal const int AssumedPreviousBytes = 256;
 
-    private readonly List<UnitOperation> _operations = [];
-    private List<(int Operation, UnitPart Part)>? _parts;
-    private int _nodes;
-    private int _partNodes;
-    private int _createdBytes;
+    private readonly List<WriteOperation> _operations = [];
+    private List<(int Operation, WritePart Part)>? _parts;
+    private List<EmbeddedData>? _embedded;
+    private QuotaCharge _charge = new(account, QuotaClass.Data);
+
+    /// <summary>Starts a write that is charged to the account of the current request.</summary>
+    internal AtomicWrite(string resource)
+        : this(resource, StoreAccount.CurrentId) { }
 
     internal string Resource { get; } = resource;
 
-    internal IReadOnlyList<UnitOperation> Operations => _operations;
+    internal IReadOnlyList<WriteOperation> Operations => _operations;
 
-    /// <summary>About what the unit adds to a request.</summary>
+    /// <summary>The approximate number of bytes that the write adds to a request.</summary>
     internal int Bytes { get; private set; }
 
-    /// <summary>Bytes of data beyond the first 1,024 of each operation.</summary>
-    internal int LargeBytes { get; private set; }
+    /// <summary>The account that pays for operations outside of any <see cref="ChargeTo"/> scope.</summary>
+    internal string? Account => account;
+
+    /// <summary>If true, no quota rejects the write, regardless of the classes of its operations. Its usage is still counted.</summary>
+    internal bool IsExempt { get; init; }
+
+    /// <summary>See <see cref="DeclareEmbedded"/>.</summary>
+    internal IReadOnlyList<EmbeddedData> Embedded => _embedded ?? (IReadOnlyList<EmbeddedData>)[];
 
     /// <summary>
-    /// By how much there is more when the unit is committed. What it only replaces is not more, since a unit that creates no more nodes than it deletes keeps
-    /// or ends something that exists.
+    /// Called at most once when the write has committed, before its caller is completed, and in commit order within a pipeline. Runs on the
+    /// pipeline's loop; must not block or throw.
     /// </summary>
-    internal StoredAmount Added
+    internal Action<CommitResult>? OnCommit { get; init; }
+
+    /// <summary>
+    /// Called at most once if the write turns out to have committed after its caller was cancelled or timed out. Use it to undo what no
+    /// client will use, such as a grant. Runs on the pipeline's loop; must not block or throw.
+    /// </summary>
+    internal Action<CommitResult>? OnLateCommit { get; init; }
+
+    /// <summary>Sets the account and the quota class of the operations that are added until the returned scope is disposed of.</summary>
+    internal ChargeScope ChargeTo(string? payer, QuotaClass quotaClass)
     {
-        get
-        {
-            int nodes = _nodes + _partNodes;
-            return new(nodes, nodes > 0 ? _createdBytes + GrowsBy : GrowsBy);
-        }
+        var scope = new ChargeScope(this, _charge);
+        _charge = new QuotaCharge(payer, quotaClass);
+        return scope;
     }
 
-    /// <summary>By how much data the unit lets nodes grow that exist already. Zero if they stay about as large as they are.</summary>
-    internal int GrowsBy { get; set; }
-
-    /// <summary>What happens to the unit if it adds something and there is too much already.</summary>
-    internal UnitNeed Need => _nodes > 0 || GrowsBy > 0 ? IfAdding : UnitNeed.InUse;
-
-    /// <summary>The <see cref="Need"/> of a unit that adds something by its own operations. What only its parts add is in use.</summary>
-    internal UnitNeed IfAdding { get; init; }
+    /// <summary>Like <see cref="ChargeTo"/>, but keeps the current account.</summary>
+    internal ChargeScope ChargeAs(QuotaClass quotaClass) => ChargeTo(_charge.Account, quotaClass);
 
     /// <summary>
-    /// Called, at most once, when the unit is known to be committed, before its caller is answered, and for units of one lane in the order
-    /// of their commitment. Runs on the lane; must neither block nor throw.
+    /// Subjects client data to the quotas although it is part of an exempt operation, such as a new waiter in a rewritten wait queue.
     /// </summary>
-    internal Action<CommitResult>? Committed { get; init; }
+    internal void DeclareEmbedded(QuotaCharge charge, int bytes, int previousBytes = 0) =>
+        (_embedded ??= []).Add(new EmbeddedData(charge, bytes, previousBytes));
 
     /// <summary>
-    /// Called, at most once, when the unit turns out to be committed after its caller had left or had been told that its outcome is unknown: the
-    /// moment to give back what no caller will use. Runs on the lane; must neither block nor throw.
+    /// Whether an operation leaves data in the store. A znode that the very next operation deletes is only a check or a signal.
     /// </summary>
-    internal Action<CommitResult>? Unclaimed { get; init; }
-
-    /// <summary>Adds the creation of a node. No sequential one: its name would be lost with the reply.</summary>
-    internal AtomicWrite Create(string path, ReadOnlyMemory<byte> data, CreateMode mode) => Add(new UnitOperation.Create(path, data, mode));
+    internal bool StoresData(int index) =>
+        _operations[index] is WriteOperation.Create or WriteOperation.SetData
+        && !(index + 1 < _operations.Count && _operations[index + 1] is WriteOperation.Delete next && next.Path == _operations[index].Path);
 
     /// <summary>
-    /// Adds the creation of a node that every listing of its directory must show, although that directory may have been removed and made again a
-    /// moment ago. The node is created, deleted and created; only watchers see that. The reason: from 3.8.5 and 3.9.4 on (ZOOKEEPER-4846) a server
-    /// that comes back from a snapshot repeats the transactions of which the snapshot has a part. It removes the directory with the node in it, makes
-    /// the directory, and leaves out the creation of the node, since it has that already. The node exists then, and is in no list. The deletion makes
-    /// the repetition create it.
+    /// Adds the creation of a znode. The result does not report a sequential znode's name, because a lost reply would lose it.
     /// </summary>
+    internal AtomicWrite Create(string path, ReadOnlyMemory<byte> data, CreateMode mode) =>
+        Add(new WriteOperation.Create(path, data, mode));
+
+    /// <summary>
+    /// Adds the creation of a znode whose parent may just have been deleted and re-created. The znode is created, deleted and created
+    /// again, which only watchers can observe.
+    /// </summary>
+    /// <remarks>
+    /// This works around ZooKeeper's snapshot recovery since 3.8.5 and 3.9.4 (ZOOKEEPER-4846). A restarting server replays transactions
+    /// that its fuzzy snapshot partly contains. It deletes and re-creates the parent, but skips creating the child because it already has
+    /// that znode. The child then exists but is missing from the parent's children. The extra deletion forces the replay to create it.
+    /// </remarks>
     internal AtomicWrite CreateListed(string path, ReadOnlyMemory<byte> data) =>
         Create(path, default, CreateMode.Persistent).Delete(path, -1).Create(path, data, CreateMode.Persistent);
 
-    /// <summary>Adds the deletion of a node; -1 for any version is for paths that are never used twice.</summary>
-    internal AtomicWrite Delete(string path, int version) => Add(new UnitOperation.Delete(path, version));
+    /// <summary>Adds the deletion of a znode. Version -1 (any version) is safe only for paths that are never reused.</summary>
+    internal AtomicWrite Delete(string path, int version) => Add(new WriteOperation.Delete(path, version));
 
     /// <summary>
-    /// Adds setting a node's data on condition of its version. ZooKeeper takes -1 for any version, although versions get there after 2^32
-    /// changes; the check that is added then makes it the condition it looks like: only behind -1 is the next version 0, and a check that
-    /// fails undoes all.
+    /// Adds a write of a znode's data, conditional on its version. The quotas count data beyond <paramref name="previousBytes"/> as growth.
     /// </summary>
-    internal AtomicWrite SetData(string path, ReadOnlyMemory<byte> data, int version)
+    /// <remarks>
+    /// After 2^32 changes a znode really has version -1, which ZooKeeper treats as "any version". To keep the write conditional in that
+    /// case, it is followed by a check for version 0, which succeeds only if the version was -1.
+    /// </remarks>
+    internal AtomicWrite SetData(string path, ReadOnlyMemory<byte> data, int version, int previousBytes = 0)
     {
-        Add(new UnitOperation.SetData(path, data, version));
+        Add(new WriteOperation.SetData(path, data, version) { PreviousBytes = Math.Max(previousBytes, AssumedPreviousBytes) });
         return version == -1 ? Check(path, 0) : this;
     }
 
-    /// <summary>
-    /// Adds setting a node, empty by default, whatever its version is, so that the instances which watch it look again. It is no condition.
-    /// </summary>
-    internal AtomicWrite Touch(string path, ReadOnlyMemory<byte> data = default) => Add(new UnitOperation.SetData(path, data, -1));
+    /// <summary>Adds an unconditional write of a znode (empty by default), which triggers its watches and increments its version.</summary>
+    internal AtomicWrite Touch(string path, ReadOnlyMemory<byte> data = default, int previousBytes = 0) =>
+        Add(new WriteOperation.SetData(path, data, -1) { PreviousBytes = Math.Max(previousBytes, AssumedPreviousBytes) });
 
-    /// <summary>Adds the condition that a node exists and has the version; -1 for any.</summary>
-    internal AtomicWrite Check(string path, int version) => Add(new UnitOperation.Check(path, version));
+    /// <summary>Adds a check that a znode exists and has a version; -1 for any version.</summary>
+    internal AtomicWrite Check(string path, int version) => Add(new WriteOperation.Check(path, version));
 
-    /// <summary>Adds an operation of a part.</summary>
-    internal AtomicWrite Add(UnitPart part, UnitOperation operation)
+    /// <summary>Adds an operation that belongs to a <see cref="WritePart"/>.</summary>
+    internal AtomicWrite Add(WritePart part, WriteOperation operation)
     {
         (_parts ??= []).Add((_operations.Count, part));
-        int nodes = _nodes;
-        Add(operation);
-        _partNodes += _nodes - nodes;
-        _nodes = nodes;
-        return this;
+        return Add(operation);
     }
 
-    /// <summary>The part to which an operation belongs; null if it is one of the unit's own.</summary>
-    internal UnitPart? PartOf(int operation) => _parts?.Find(one => one.Operation == operation).Part;
+    /// <summary>The part that an operation belongs to; null if it belongs to none.</summary>
+    internal WritePart? PartOf(int operation) => _parts?.Find(one => one.Operation == operation).Part;
 
-    /// <summary>
-    /// Tells its parts what became of them. If one part was refused, only that one is told: the others were neither done nor refused.
-    /// </summary>
-    internal void SettleParts(CommitResult result)
+    /// <summary>Reports the result to the parts. After a failure, only the part whose operation failed is notified.</summary>
+    internal void CompleteParts(CommitResult result)
     {
-        foreach ((int operation, UnitPart part) in _parts ?? [])
+        foreach ((int operation, WritePart part) in _parts ?? [])
         {
             if (result.Committed || operation == result.FailedIndex)
             {
-                part.Settle(result);
+                part.Complete(result);
             }
         }
     }
 
-    private AtomicWrite Add(UnitOperation operation)
+    /// <summary>Adds an operation.</summary>
+    internal AtomicWrite Add(WriteOperation operation)
     {
         _operations.Add(operation);
         Bytes += OverheadBytes + Encoding.UTF8.GetByteCount(operation.Path) + operation.DataBytes;
-        LargeBytes += Math.Max(0, operation.DataBytes - SmallBytes);
-        if (operation is UnitOperation.Create)
-        {
-            _nodes++;
-            _createdBytes += operation.DataBytes;
-        }
-        else if (operation is UnitOperation.Delete)
-        {
-            _nodes--;
-        }
-
+        operation.Charge = _charge;
         return this;
+    }
+
+    /// <summary>Restores the previous account and quota class.</summary>
+    internal readonly struct ChargeScope(AtomicWrite write, QuotaCharge previous) : IDisposable
+    {
+        public void Dispose() => write._charge = previous;
     }
 }
 
-/// <summary>How many nodes, and how much data in them.</summary>
-internal readonly record struct StoredAmount(int Nodes, int Bytes);
+/// <summary>Client data within a larger znode, which replaces <paramref name="PreviousBytes"/> bytes of earlier data.</summary>
+internal readonly record struct EmbeddedData(QuotaCharge Charge, int Bytes, int PreviousBytes);
 
-/// <summary>What happens to a unit that adds something while there is too much already.</summary>
-internal enum UnitNeed
+/// <summary>One operation of an <see cref="AtomicWrite"/>, with the size of its data.</summary>
+internal abstract record WriteOperation(string Path, int DataBytes)
 {
-    /// <summary>It stores something new, and is refused.</summary>
-    New,
+    /// <summary>Set when the operation is added to a write.</summary>
+    internal QuotaCharge Charge { get; set; }
 
-    /// <summary>It uses something that is stored already, and is refused only when the reserve for that is used up, too.</summary>
-    InUse,
-
-    /// <summary>It ends something, and passes.</summary>
-    Always,
-
-    /// <summary>It is a part of what was let in as a whole, and was counted with that.</summary>
-    Admitted,
-}
-
-/// <summary>One operation of a unit, and how much data it sends along.</summary>
-internal abstract record UnitOperation(string Path, int DataBytes)
-{
     internal abstract void AddTo(Transaction transaction);
 
-    internal sealed record Create(string Path, ReadOnlyMemory<byte> Data, CreateMode Mode) : UnitOperation(Path, Data.Length)
+    internal sealed record Create(string Path, ReadOnlyMemory<byte> Data, CreateMode Mode) : WriteOperation(Path, Data.Length)
     {
         internal override void AddTo(Transaction transaction) => transaction.Create(Path, Data, Mode);
     }
 
-    internal sealed record Delete(string Path, int Version) : UnitOperation(Path, 0)
+    internal sealed record Delete(string Path, int Version) : WriteOperation(Path, 0)
     {
         internal override void AddTo(Transaction transaction) => transaction.Delete(Path, Version);
     }
 
-    internal sealed record SetData(string Path, ReadOnlyMemory<byte> Data, int Version) : UnitOperation(Path, Data.Length)
+    internal sealed record SetData(string Path, ReadOnlyMemory<byte> Data, int Version) : WriteOperation(Path, Data.Length)
     {
+        /// <summary>The size of the data that is replaced, as far as the writer knows it.</summary>
+        internal int PreviousBytes { get; init; }
+
         internal override void AddTo(Transaction transaction) => transaction.SetData(Path, Data, Version);
     }
 
-    internal sealed record Check(string Path, int Version) : UnitOperation(Path, 0)
+    internal sealed record Check(string Path, int Version) : WriteOperation(Path, 0)
     {
         internal override void AddTo(Transaction transaction) => transaction.Check(Path, Version);
     }
 }
 
-/// <summary>What became of a unit: committed as a whole, or refused as a whole.</summary>
+/// <summary>The result of an <see cref="AtomicWrite"/>, which was either committed or rejected as a whole.</summary>
 /// <param name="Error">The error of the operation that failed; <see cref="ErrorCode.Ok"/> if committed.</param>
 /// <param name="FailedIndex">The index of the operation that failed; -1 if committed.</param>
-/// <param name="Zxid">The transaction: czxid of what it created, mzxid of what it set. 0 if refused.</param>
+/// <param name="Zxid">The zxid of the transaction; 0 if the write was rejected.</param>
 internal sealed record CommitResult(ErrorCode Error, int FailedIndex, long Zxid)
 {
-    /// <summary>The transaction's time by the leader's wall clock, milliseconds since 1970; for people to read. 0 if refused.</summary>
+    /// <summary>The commit time in Unix milliseconds, on the wall clock of ZooKeeper's leader; 0 if the write was rejected.</summary>
     internal long CommittedAtMs { get; init; }
 
-    /// <summary>The part that was refused, and the unit with it; null if it was one of the unit's own operations.</summary>
-    internal UnitPart? Part { get; init; }
+    /// <summary>The part that the failed operation belongs to; null if there is none.</summary>
+    internal WritePart? Part { get; init; }
 
     internal bool Committed => Error == ErrorCode.Ok;
 
-    internal static CommitResult Refused(AtomicWrite unit, ErrorCode error, int failedIndex) =>
-        new(error, failedIndex, 0) { Part = unit.PartOf(failedIndex) };
+    internal static CommitResult Rejected(AtomicWrite write, ErrorCode error, int failedIndex) =>
+        new(error, failedIndex, 0) { Part = write.PartOf(failedIndex) };
 }

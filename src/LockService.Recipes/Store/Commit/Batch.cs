@@ -1,104 +1,113 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using LockService.Recipes.Store.Telemetry;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// Units on their way through one transaction. It is sent in one or more attempts, each a transaction of its own with a number of its own
-/// in the marker; all expect the same version of the marker, so that one of them at most is ever applied.
+/// The writes that a commit pipeline sends together, and the attempts made to commit them. Invariant: all attempts expect the same version
+/// of the sequence znode, so at most one is applied.
 /// </summary>
 /// <remarks>
-/// An attempt has fewer units than the one before: those that were refused, and those whose callers have left, are out. While the outcome
-/// of an earlier attempt is open, a refusal is held back, since the earlier one may yet turn out to be the one that was applied.
+/// Later attempts leave out the writes that were rejected or cancelled. An attempt whose outcome is unknown is called open. While one is
+/// open, rejections are held back: the open attempt may have been applied, and may itself be the cause of the conflict. Only the pipeline's
+/// loop uses a batch, except for <see cref="ExpireAt"/>.
 /// </remarks>
-internal sealed class Batch(List<PendingUnit> units)
+internal sealed class Batch(List<PendingWrite> writes)
 {
-    private readonly PendingUnit[] _all = [.. units];
+    private readonly PendingWrite[] _all = [.. writes];
     private readonly List<Attempt> _open = [];
-    private readonly List<(PendingUnit Unit, CommitResult Refusal)> _heldBack = [];
+    private readonly List<(PendingWrite Unit, CommitResult Rejection)> _heldBack = [];
 
     /// <summary>Whether an attempt was sent and it is not known whether it was applied.</summary>
     internal bool IsOpen => _open.Count > 0;
 
-    /// <summary>Whether an attempt was refused because of a unit.</summary>
-    internal bool WasRefused { get; private set; }
+    /// <summary>Whether an attempt failed because of one of its writes.</summary>
+    internal bool HadConflict { get; private set; }
 
-    /// <summary>About what a transaction with all of them has.</summary>
-    internal int Bytes => units.Sum(unit => unit.Unit.Bytes);
+    /// <summary>When the first attempt was sent, as a <see cref="TimeProvider"/> timestamp; null until then.</summary>
+    internal long? FirstSentAt { get; set; }
 
-    /// <summary>Ends the wait of its units in their callers' traces, and tells what they are there.</summary>
-    internal IEnumerable<Activity?> DequeueActivities() => _all.Select(unit => Tracing.Dequeue(unit.Activity));
+    /// <summary>The approximate size of the remaining writes in bytes.</summary>
+    internal int Bytes => writes.Sum(write => write.Write.Bytes);
 
-    /// <summary>The next transaction to try; null if no caller waits any more and no attempt is open.</summary>
-    internal Attempt? NextAttempt(string marker, int expectedVersion, long number)
+    /// <summary>
+    /// Ends the queueing span of each write, and returns the callers' activities so that the batch's span can link to them.
+    /// </summary>
+    internal IEnumerable<Activity?> DequeueActivities() => _all.Select(write => Tracing.Dequeue(write.Activity));
+
+    /// <summary>Builds the next attempt; null if no write is left and no attempt is open.</summary>
+    internal Attempt? NextAttempt(string sequence, int expectedVersion, long number)
     {
-        units.RemoveAll(unit => !unit.TryStartSending());
-        return units.Count > 0 || IsOpen ? new Attempt(marker, expectedVersion, number, [.. units]) : null;
+        writes.RemoveAll(write => !write.TryStartSending());
+        return writes.Count > 0 || IsOpen ? new Attempt(sequence, expectedVersion, number, [.. writes]) : null;
     }
 
-    /// <summary>The attempt may have been applied, or may yet be.</summary>
+    /// <summary>Records that the attempt's outcome is unknown: it may have been applied, or may still be.</summary>
     internal void LeaveOpen(Attempt attempt) => _open.Add(attempt);
 
-    /// <summary>The attempt was not applied and never will be.</summary>
+    /// <summary>Records that the last attempt was certainly not applied.</summary>
     internal void NothingDone()
     {
         if (!IsOpen)
         {
-            units.ForEach(unit => unit.BackToWaiting());
+            writes.ForEach(write => write.BackToWaiting());
         }
     }
 
-    /// <summary>One unit made the attempt fail; the others will be tried without it.</summary>
-    internal void Refuse(PendingUnit unit, CommitResult refusal)
+    /// <summary>Removes the write that made the attempt fail. The others are sent again without it.</summary>
+    internal void Reject(PendingWrite write, CommitResult rejection)
     {
-        units.Remove(unit);
-        WasRefused = true;
+        writes.Remove(write);
+        HadConflict = true;
         if (IsOpen)
         {
-            _heldBack.Add((unit, refusal));
+            _heldBack.Add((write, rejection));
         }
         else
         {
-            unit.Settle(refusal);
+            write.Complete(rejection);
             NothingDone();
         }
     }
 
-    /// <summary>The open attempt whose number the marker carries; null if it is none of them.</summary>
+    /// <summary>The open attempt with the number found in the sequence znode; null if there is none.</summary>
     internal Attempt? FindOpen(long number) => _open.Find(attempt => attempt.Number == number);
 
-    /// <summary>This attempt was applied, and therefore no other one.</summary>
-    internal void Applied(Attempt attempt, Stat marker)
+    /// <summary>Completes the writes of the applied attempt with success, and the held-back writes with their rejections.</summary>
+    internal void Applied(Attempt attempt, Stat sequence)
     {
-        CommitResult result = Attempt.ResultOf(marker);
-        Array.ForEach(attempt.Units, unit => unit.Settle(result));
+        CommitResult result = Attempt.ResultOf(sequence);
+        Array.ForEach(attempt.Writes, write => write.Complete(result));
 
-        foreach ((PendingUnit unit, CommitResult refusal) in _heldBack)
+        foreach ((PendingWrite write, CommitResult rejection) in _heldBack)
         {
-            // One that the applied attempt contained has been answered by now, and keeps that answer.
-            unit.Settle(refusal);
+            // This has no effect on a write that the applied attempt contained, because it has already completed with success.
+            write.Complete(rejection);
         }
     }
 
-    /// <summary>All is over without an outcome; the reason says whether something may have been done.</summary>
-    internal void Fail(CoordinationException reason) => Array.ForEach(_all, unit => unit.Fail(reason));
+    /// <summary>Fails all writes. The exception's type says whether they may have been applied.</summary>
+    internal void Fail(CoordinationException reason) => Array.ForEach(_all, write => write.Fail(reason));
 
-    /// <summary>Answers callers whose deadline has passed. May run at the same time as any other method.</summary>
-    internal void ExpireAt(long now) => Array.ForEach(_all, unit => unit.ExpireAt(now));
+    /// <summary>Fails the writes whose deadline has passed. Safe to call concurrently with any other method.</summary>
+    internal void ExpireAt(long now) => Array.ForEach(_all, write => write.ExpireAt(now));
 }
 
-/// <summary>One transaction: the marker first, then the units' operations.</summary>
+/// <summary>
+/// One attempt to commit a batch: a transaction with the write to the sequence znode, followed by the operations of all writes.
+/// </summary>
 internal sealed class Attempt
 {
-    internal Attempt(string marker, int expectedVersion, long number, PendingUnit[] units)
+    internal Attempt(string sequence, int expectedVersion, long number, PendingWrite[] writes)
     {
         Number = number;
-        Units = units;
+        Writes = writes;
         byte[] data = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
-        Transaction.SetData(marker, data, expectedVersion);
-        foreach (UnitOperation operation in units.SelectMany(unit => unit.Unit.Operations))
+        Transaction.SetData(sequence, data, expectedVersion);
+        foreach (WriteOperation operation in writes.SelectMany(write => write.Write.Operations))
         {
             operation.AddTo(Transaction);
         }
@@ -106,28 +115,31 @@ internal sealed class Attempt
 
     internal long Number { get; }
 
-    internal PendingUnit[] Units { get; }
+    internal PendingWrite[] Writes { get; }
 
     internal Transaction Transaction { get; } = new();
 
-    /// <summary>The unit and the index in it to which an operation of the transaction belongs; the marker's is 0 and belongs to none.</summary>
-    internal (PendingUnit Unit, int Index) OwnerOf(int operation)
+    /// <summary>
+    /// Maps an index in the transaction to a write and the index within that write. Index 0 is the sequence znode and is not valid here.
+    /// </summary>
+    internal (PendingWrite Unit, int Index) OwnerOf(int operation)
     {
         int index = operation - 1;
-        foreach (PendingUnit unit in Units)
+        foreach (PendingWrite write in Writes)
         {
-            if (index < unit.Unit.Operations.Count)
+            if (index < write.Write.Operations.Count)
             {
-                return (unit, index);
+                return (write, index);
             }
 
-            index -= unit.Unit.Operations.Count;
+            index -= write.Write.Operations.Count;
         }
 
         throw new ArgumentOutOfRangeException(nameof(operation));
     }
 
-    /// <summary>The units' result once the transaction was applied.</summary>
-    /// <param name="marker">The marker's state after it, which tells the transaction's zxid and time.</param>
-    internal static CommitResult ResultOf(Stat marker) => new(ErrorCode.Ok, -1, marker.ModifiedZxid) { CommittedAtMs = marker.ModifiedAt };
+    /// <summary>The result for the writes of an applied attempt.</summary>
+    /// <param name="sequence">The sequence znode's stat after the attempt, which carries the transaction's zxid and time.</param>
+    internal static CommitResult ResultOf(Stat sequence) =>
+        new(ErrorCode.Ok, -1, sequence.ModifiedZxid) { CommittedAtMs = sequence.ModifiedAt };
 }

@@ -4,155 +4,155 @@ using System.Diagnostics.Metrics;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// What operators see of the commit lanes, on the meter <c>LockService.Recipes</c>. Every instrument has the tag <c>lane</c>; names of locks,
-/// counters and queues are never tags.
+/// The metrics of the commit pipelines, on the meter <c>LockService.Recipes</c>. Every instrument is tagged with <c>pipeline</c>, and never
+/// with a resource name.
 /// </summary>
 internal sealed class CommitMetrics : IDisposable
 {
     internal const string MeterName = "LockService.Recipes";
 
-    /// <summary>Lanes may come while others are being measured.</summary>
-    private readonly ConcurrentQueue<LaneMetrics> _lanes = new();
+    /// <summary>A concurrent queue, because pipelines may be added while metrics are being collected.</summary>
+    private readonly ConcurrentQueue<PipelineMetrics> _pipelines = new();
 
     internal CommitMetrics()
     {
         Meter.CreateObservableUpDownCounter(
             "lockservice.commit.waiting",
-            () => Sum(lane => lane.Waiting),
-            "{unit}",
-            "Units that wait for a batch"
+            () => Sum(pipeline => pipeline.Waiting),
+            "{write}",
+            "Writes that wait for a batch"
         );
 
-        // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
+        // Observable counters report 0 from the start. An alert detects the first increase only if the series already existed.
         Meter.CreateObservableCounter(
             "lockservice.commit.resends",
-            () => Sum(lane => lane.Resends),
+            () => Sum(pipeline => pipeline.Resends),
             "{attempt}",
-            "Batches sent again, after a refusal or a lost answer"
+            "Batches resent after a conflict or a lost response"
         );
         Meter.CreateObservableCounter(
             "lockservice.commit.failures",
             () =>
-                Enum.GetValues<UnitFailure>()
+                Enum.GetValues<WriteFailure>()
                     .SelectMany(reason =>
                         Sum(
-                            lane => lane.Failures(reason),
+                            pipeline => pipeline.Failures(reason),
                             new KeyValuePair<string, object?>("reason", reason.ToString().ToLowerInvariant())
                         )
                     ),
-            "{unit}",
-            "Units that were not committed, by reason: refused, unavailable, unknown"
+            "{write}",
+            "Writes that were not committed, by reason: rejected, unavailable, unknown"
         );
     }
 
     internal Meter Meter { get; } = new(MeterName);
 
-    /// <summary>The instruments as one lane uses them. May be called by any thread.</summary>
-    internal LaneMetrics For(string lane, UnitQueue waiting)
+    /// <summary>Creates the metrics of one pipeline. Thread-safe.</summary>
+    internal PipelineMetrics For(string pipeline, WriteQueue waiting)
     {
-        var metrics = new LaneMetrics(Meter, lane, waiting);
-        _lanes.Enqueue(metrics);
+        var metrics = new PipelineMetrics(Meter, pipeline, waiting);
+        _pipelines.Enqueue(metrics);
         return metrics;
     }
 
     public void Dispose() => Meter.Dispose();
 
-    /// <summary>Lanes of one name are one for operators: the contended ones are.</summary>
-    private IEnumerable<Measurement<long>> Sum(Func<LaneMetrics, long> count, params KeyValuePair<string, object?>[] tags) =>
-        _lanes
-            .GroupBy(lane => lane.Name)
-            .Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("lane", same.Key), .. tags]));
+    /// <summary>Adds up the pipelines that share a name, so that all contended pipelines form one series.</summary>
+    private IEnumerable<Measurement<long>> Sum(Func<PipelineMetrics, long> count, params KeyValuePair<string, object?>[] tags) =>
+        _pipelines
+            .GroupBy(pipeline => pipeline.Name)
+            .Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("pipeline", same.Key), .. tags]));
 }
 
-/// <summary>What one lane measures. The meter gives all lanes the same instruments.</summary>
-internal sealed class LaneMetrics(Meter meter, string name, UnitQueue waiting)
+/// <summary>The metrics of one commit pipeline. The instruments are shared by all pipelines.</summary>
+internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiting)
 {
     private static readonly InstrumentAdvice<int> s_sizes = new() { HistogramBucketBoundaries = [1, 2, 5, 10, 20, 50, 100, 200] };
 
-    /// <summary>From a fast disk to the deadline of a call.</summary>
+    /// <summary>The buckets range from a fast disk sync to the default request deadline.</summary>
     private static readonly InstrumentAdvice<double> s_times = new()
     {
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5],
     };
 
-    private readonly Histogram<int> _units = meter.CreateHistogram(
-        "lockservice.commit.batch.units",
-        "{unit}",
-        "Units in a batch",
+    private readonly Histogram<int> _writes = meter.CreateHistogram(
+        "lockservice.commit.batch.writes",
+        "{write}",
+        "Writes in a batch",
         null,
         s_sizes
     );
     private readonly Histogram<int> _operations = meter.CreateHistogram(
         "lockservice.commit.batch.operations",
         "{operation}",
-        "Operations in a batch, without the marker's",
+        "Operations in a batch, without the write to the sequence znode",
         null,
         s_sizes
     );
     private readonly Histogram<double> _wait = meter.CreateHistogram(
         "lockservice.commit.wait",
         "s",
-        "Time from a unit's submission to its first sending",
+        "Time from the submission of a write until it is first sent",
         null,
         s_times
     );
     private readonly Histogram<double> _duration = meter.CreateHistogram(
         "lockservice.commit.duration",
         "s",
-        "Time from a batch's first sending to its settlement",
+        "Time from when a batch is first sent until its outcome is known",
         null,
         s_times
     );
-    private readonly KeyValuePair<string, object?> _lane = new("lane", name);
-    private readonly long[] _failures = new long[Enum.GetValues<UnitFailure>().Length];
+    private readonly KeyValuePair<string, object?> _pipeline = new("pipeline", name);
+    private readonly long[] _failures = new long[Enum.GetValues<WriteFailure>().Length];
     private long _resends;
 
     internal string Name => name;
 
-    /// <summary>Units that wait for a batch.</summary>
+    /// <summary>The number of writes that wait for a batch.</summary>
     internal long Waiting => waiting.Count;
 
     internal long Resends => Interlocked.Read(ref _resends);
 
-    internal long Failures(UnitFailure reason) => Interlocked.Read(ref _failures[(int)reason]);
+    internal long Failures(WriteFailure reason) => Interlocked.Read(ref _failures[(int)reason]);
 
-    /// <summary>A batch is sent for the first time.</summary>
-    internal void Sent(IReadOnlyCollection<PendingUnit> units, TimeProvider clock)
+    /// <summary>Records the first attempt of a batch.</summary>
+    internal void Sent(IReadOnlyCollection<PendingWrite> writes, TimeProvider clock)
     {
-        _units.Record(units.Count, _lane);
+        _writes.Record(writes.Count, _pipeline);
         if (_operations.Enabled)
         {
-            _operations.Record(units.Sum(unit => unit.Unit.Operations.Count), _lane);
+            _operations.Record(writes.Sum(write => write.Write.Operations.Count), _pipeline);
         }
 
         if (_wait.Enabled)
         {
-            foreach (PendingUnit unit in units)
+            foreach (PendingWrite write in writes)
             {
-                _wait.Record(clock.GetElapsedTime(unit.SubmittedAt).TotalSeconds, _lane);
+                _wait.Record(clock.GetElapsedTime(write.SubmittedAt).TotalSeconds, _pipeline);
             }
         }
     }
 
-    /// <summary>A batch is sent again.</summary>
+    /// <summary>Records a further attempt of a batch.</summary>
     internal void SentAgain() => Interlocked.Increment(ref _resends);
 
-    /// <summary>A batch is settled.</summary>
-    internal void Settled(TimeSpan duration) => _duration.Record(duration.TotalSeconds, _lane);
+    /// <summary>Records the time until a batch's outcome was known.</summary>
+    internal void Settled(TimeSpan duration) => _duration.Record(duration.TotalSeconds, _pipeline);
 
-    /// <summary>A unit was not committed.</summary>
-    internal void Failed(UnitFailure reason) => Interlocked.Increment(ref _failures[(int)reason]);
+    /// <summary>Counts a write that was not committed.</summary>
+    internal void Failed(WriteFailure reason) => Interlocked.Increment(ref _failures[(int)reason]);
 }
 
-/// <summary>Why a unit was not committed, as far as its caller was told.</summary>
-internal enum UnitFailure
+/// <summary>Why a write was not reported as committed.</summary>
+internal enum WriteFailure
 {
-    /// <summary>One of its operations was refused.</summary>
-    Refused,
+    /// <summary>ZooKeeper rejected one of its operations, usually with a version conflict.</summary>
+    Rejected,
 
-    /// <summary>It was not sent in time.</summary>
+    /// <summary>The write was not sent before its deadline.</summary>
     Unavailable,
 
-    /// <summary>Its outcome was open at its deadline.</summary>
+    /// <summary>The write's outcome was still unknown at its deadline.</summary>
     Unknown,
 }

@@ -3,28 +3,30 @@ using System.Collections.Concurrent;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// Knows the resources whose units were refused again and again because another client, most often another instance, changes the same nodes. A
-/// refusal costs all units of its batch a round trip or two, so the units of these resources travel apart for a while.
+/// Tracks the resources whose writes keep conflicting, usually with another instance. A conflict delays all writes in its batch, so
+/// <see cref="CommitPipelines"/> isolates these resources for a while. Thread-safe.
 /// </summary>
 internal sealed class ContendedResources(TimeProvider clock)
 {
-    /// <summary>One or two refusals are usual: a directory is missing, two instances met.</summary>
+    /// <summary>
+    /// The number of conflicts that makes a resource contended. One or two are normal, for example when a parent znode is missing.
+    /// </summary>
     private const int Threshold = 3;
 
-    /// <summary>Resources remembered. The units of further ones travel with all others, and may delay them.</summary>
+    /// <summary>The maximum number of tracked resources. Further ones stay in the common pipeline.</summary>
     private const int MaxResources = 1_000;
 
-    /// <summary>How long a refusal counts.</summary>
-    private static readonly TimeSpan s_while = TimeSpan.FromSeconds(10);
+    /// <summary>A resource's count is forgotten after this time without a conflict.</summary>
+    private static readonly TimeSpan s_conflictWindow = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, Collisions> _seen = new();
 
-    /// <summary>Whether units of the resource should not share batches with those of others.</summary>
+    /// <summary>Whether the resource is currently contended.</summary>
     internal bool Contains(string resource) =>
         _seen.TryGetValue(resource, out Collisions? seen) && seen.Count >= Threshold && IsRecent(seen);
 
-    /// <summary>A unit of the resource was refused.</summary>
-    internal void Note(string resource)
+    /// <summary>Counts a conflict of a write to the resource.</summary>
+    internal void RecordConflict(string resource)
     {
         if (_seen.Count >= MaxResources)
         {
@@ -45,7 +47,7 @@ internal sealed class ContendedResources(TimeProvider clock)
         }
     }
 
-    private bool IsRecent(Collisions seen) => clock.GetElapsedTime(seen.LastAt) < s_while;
+    private bool IsRecent(Collisions seen) => clock.GetElapsedTime(seen.LastAt) < s_conflictWindow;
 
     private sealed record Collisions(int Count, long LastAt);
 }

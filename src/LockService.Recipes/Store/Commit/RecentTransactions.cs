@@ -2,32 +2,33 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Commit;
 
-/// <summary>
-/// Bounds what ZooKeeper's servers remember of the lanes that share this. They keep the last 500 transactions in memory, for servers that fall behind, each in several
-/// copies, and do so even if all that was created is deleted again. So before there are too many bytes in them, as many small transactions take their
-/// places. A busy lane of small ones never needs that.
-/// </summary>
-/// <param name="allowance">Tells how many bytes they may have together.</param>
+/// <summary>Bounds the memory that this instance's transactions occupy in ZooKeeper's commit log cache. Thread-safe.</summary>
+/// <remarks>
+/// Every server keeps its last 500 transactions in memory, in several copies, to catch up lagging followers. Large writes can therefore
+/// exhaust the heap even if their data is deleted at once. Before the allowance is exceeded, this class evicts them by sending 500 tiny
+/// transactions. A workload of small writes never triggers that.
+/// </remarks>
+/// <param name="allowance">Returns the number of bytes that the cached transactions may occupy.</param>
 internal sealed class RecentTransactions(Func<long> allowance)
 {
-    /// <summary>The least and the default of <c>zookeeper.commitLogCount</c>.</summary>
+    /// <summary>The default and minimum of <c>zookeeper.commitLogCount</c>.</summary>
     private const int Kept = 500;
 
     private readonly Lock _gate = new();
     private readonly Queue<(long Zxid, long Bytes)> _committed = new();
 
-    /// <summary>Sent since the last one that is known to be committed. A refused transaction is remembered, too.</summary>
+    /// <summary>The bytes sent since the last known commit. ZooKeeper caches failed transactions too.</summary>
     private long _open;
     private long _bytes;
     private Task _displacing = Task.CompletedTask;
 
-    /// <summary>Is called before a transaction is sent.</summary>
+    /// <summary>Accounts for a transaction that is about to be sent, after evicting earlier ones if necessary.</summary>
     /// <param name="client">The session.</param>
-    /// <param name="path">Any node.</param>
-    /// <param name="bytes">Those of the transaction.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="ZooKeeperException">ZooKeeper did not answer.</exception>
-    internal async Task MakeRoomAsync(ZooKeeperClient client, string path, int bytes, CancellationToken cancellation)
+    /// <param name="path">Any znode path, for the evicting transactions to check.</param>
+    /// <param name="bytes">The size of the transaction.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="ZooKeeperException">ZooKeeper did not respond.</exception>
+    internal async Task ReserveAsync(ZooKeeperClient client, string path, int bytes, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -42,14 +43,14 @@ internal sealed class RecentTransactions(Func<long> allowance)
                     return;
                 }
 
-                displacing = _displacing = _displacing.IsCompleted ? DisplaceAsync(client, path, cancellation) : _displacing;
+                displacing = _displacing = _displacing.IsCompleted ? DisplaceAsync(client, path, cancellationToken) : _displacing;
             }
 
-            await displacing.ConfigureAwait(false);
+            await displacing;
         }
     }
 
-    /// <summary>A transaction was committed.</summary>
+    /// <summary>Records a commit, and stops counting the transactions that have left the cache.</summary>
     internal void Committed(long zxid)
     {
         lock (_gate)
@@ -63,10 +64,10 @@ internal sealed class RecentTransactions(Func<long> allowance)
         }
     }
 
-    private async Task DisplaceAsync(ZooKeeperClient client, string path, CancellationToken cancellation)
+    private async Task DisplaceAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
     {
         Transaction small = new Transaction().Check(path, -1);
-        await Task.WhenAll(Enumerable.Range(0, Kept).Select(_ => client.CommitAsync(small, cancellation))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, Kept).Select(_ => client.CommitAsync(small, cancellationToken)));
         lock (_gate)
         {
             _committed.Clear();
@@ -74,6 +75,8 @@ internal sealed class RecentTransactions(Func<long> allowance)
         }
     }
 
-    /// <summary>Zxids have no gaps, except where a new leader begins a new epoch.</summary>
+    /// <summary>
+    /// Whether a transaction has left the cache. Zxids are consecutive within an epoch, and restart when a new leader is elected.
+    /// </summary>
     private static bool IsForgotten(long zxid, long last) => (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= Kept;
 }

@@ -1,8 +1,9 @@
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// When this instance sent its latest transactions. ZooKeeper numbers all transactions in their order. So one with a higher number than one of our own was made after
-/// ours was sent, whoever made it: that tells its age without comparing clocks.
+/// Dates transactions without synchronized clocks. Zxids are totally ordered: if a transaction's zxid is higher than that of one of ours,
+/// it happened after we sent ours. That send time is a safe lower bound, for example for the start of a lease that another instance
+/// granted. Thread-safe.
 /// </summary>
 internal sealed class SendTimes
 {
@@ -12,10 +13,10 @@ internal sealed class SendTimes
     private readonly (long Zxid, long SentAt)[] _latest = new (long, long)[Remembered];
     private int _next;
 
-    /// <summary>A transaction was committed.</summary>
-    /// <param name="zxid">Its number.</param>
-    /// <param name="sentAt">When it was sent first, as a timestamp of the clock.</param>
-    internal void Note(long zxid, long sentAt)
+    /// <summary>Records one of this instance's committed transactions.</summary>
+    /// <param name="zxid">The transaction's zxid.</param>
+    /// <param name="sentAt">When its first attempt was sent, as a monotonic timestamp.</param>
+    internal void Record(long zxid, long sentAt)
     {
         lock (_gate)
         {
@@ -24,7 +25,9 @@ internal sealed class SendTimes
         }
     }
 
-    /// <summary>A moment before a transaction was made, by whomever, as late as it is known; null if that was long ago.</summary>
+    /// <summary>
+    /// The latest local timestamp that is known to precede the transaction with this zxid; null if the transaction is too old.
+    /// </summary>
     internal long? Before(long zxid)
     {
         long? latest = null;

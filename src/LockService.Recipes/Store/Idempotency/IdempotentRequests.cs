@@ -1,63 +1,71 @@
 using System.Collections.Concurrent;
-using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Idempotency;
 
 /// <summary>
-/// Carries out requests under keys: each has its effect once, however often and through however many instances it is sent, as long as its
-/// record is kept.
+/// Applies a request with an idempotency key at most once, however often it is retried and through whichever instances, for as long as its
+/// record is retained.
 /// </summary>
 /// <remarks>
 /// <code>
-/// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;digest&gt;   see <see cref="OutcomeRecord"/>; 4,096 shards, made when needed and never removed
+/// &lt;root&gt;/idempotency                    persistent; data: <see cref="RecordTotals"/>
+/// &lt;root&gt;/idempotency/&lt;shard&gt;            persistent; 256 shards, created on demand and never deleted
+/// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;digest&gt;   an <see cref="IdempotencyRecord"/>, deleted by the <see cref="RecordSweeper"/>
 /// </code>
-/// 1. A request is refused while this instance serves the same one, its twin; after a moment, since a twin whose connection has just broken is about to end.
-/// 2. Look for the record; a server that lags behind does no harm here. If the record is there, answer from it.
-/// 3. Carry the request out; the record is created in the same transaction.
-/// 4. Refused because of the record: a twin was faster. Look again, and answer from the record.
-/// 5. Refused for another reason: that may be the success of a twin at another instance. Look again, in sync; refuse only if there is no record.
-/// <para>Only effects are recorded: a refusal changed nothing, so that the same key may be tried again. Unknown outcomes, on this instance
-/// or another, need no care: at most one transaction with the record in it is ever applied.</para>
+/// <list type="number">
+/// <item>If this instance is already serving the same key, wait briefly for that request and otherwise reject the duplicate.</item>
+/// <item>Look up the record, and replay its outcome if it exists. A stale read is harmless, because step 4 catches it.</item>
+/// <item>Check the record budget and execute the request. The record is created in the same transaction as the effect.</item>
+/// <item>If the transaction fails because the record exists, a duplicate was applied first. Read the record and replay it.</item>
+/// <item>If the request is rejected for another reason, the cause may be a duplicate's effect. Sync and look up the record again.</item>
+/// </list>
+/// <para>
+/// Only effects are recorded, so a rejected request may be retried with the same key. Unknown outcomes need no handling here: of all
+/// transactions that create the same record, ZooKeeper applies at most one. The class is thread-safe.
+/// </para>
 /// </remarks>
-internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, CoordinationOptions options, TimeProvider clock)
+internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, CoordinationOptions options, TimeProvider clock)
 {
-    /// <summary>Keyed requests that this instance serves at once; each costs one entry, and there are no more connections than that.</summary>
-    private const int MaxUnderWay = 20_000;
+    /// <summary>The number of requests with a key that this instance serves at once.</summary>
+    private const int MaxInFlight = 20_000;
 
-    /// <summary>How long a repetition waits for the end of the request before it: one whose connection has broken ends when that is noticed.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    /// <summary>How long a retry waits for the original request, which ends as soon as the server notices its broken connection.</summary>
+    private static readonly TimeSpan s_duplicateWait = TimeSpan.FromSeconds(1);
 
     private readonly string _parent = PathOf(options.Root);
-    private readonly ConcurrentDictionary<string, TaskCompletionSource> _underWay = new();
+    private readonly ConcurrentDictionary<string, TaskCompletionSource> _inFlight = new();
     private readonly ConcurrentDictionary<string, bool> _knownShards = new();
     private int _count;
 
-    /// <summary>Tells whose records they are.</summary>
-    internal RecordSigner Signer { get; } = new(store, options);
+    /// <summary>The parent of all shards.</summary>
+    internal static string PathOf(string root) => RecordTotals.PathOf(root);
 
-    /// <summary>The node above all shards.</summary>
-    internal static string PathOf(string root) => $"{root}/idempotency";
-
-    /// <summary>Carries out a request, keyed or not. A repetition is answered with what was done, which stays true.</summary>
-    /// <inheritdoc cref="RunAsync{T}(KeyedRequest, Func{OutcomeRecord, Deadline, Task{T}}, Func{StoredOutcome, Deadline, Task{ValueTuple{T, bool}}})"/>
-    internal Task<T> RunAsync<T>(KeyedRequest? key, Func<OutcomeRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, T> replay) =>
+    /// <summary>Executes a request whose recorded outcome can be replayed without further reads or writes.</summary>
+    /// <inheritdoc cref="RunAsync{T}(KeyedRequest, Func{IdempotencyRecord, Deadline, Task{T}}, Func{StoredOutcome, Deadline, Task{ValueTuple{T, bool}}})"/>
+    internal Task<T> RunAsync<T>(KeyedRequest? key, Func<IdempotencyRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, T> replay) =>
         key is null
             ? attempt(null, Deadline.After(options.StoreDeadline, clock))
             : RunAsync(key, attempt, (outcome, _) => Task.FromResult((replay(outcome), true)));
 
-    /// <summary>Carries out a request, keyed or not.</summary>
-    /// <param name="key">Null for a request without one: only <paramref name="attempt"/> is called then.</param>
+    /// <summary>Executes a request, with or without an idempotency key.</summary>
+    /// <param name="key">The key, or null to call only <paramref name="attempt"/>.</param>
     /// <param name="attempt">
-    /// Carries the request out, and adds the record to the unit that has the effect. If the record is refused, the answer is not used. The deadline
-    /// is that of a call that does not wait.
+    /// Executes the request and adds the record to the write that has its effect. Its result is ignored if the record cannot be created.
+    /// The deadline it receives is that of a request that does not wait.
     /// </param>
-    /// <param name="replay">Answers from the outcome, and says whether that is still true; if not, the answer is a refusal.</param>
-    /// <exception cref="IdempotencyInProgressException">This instance is serving the same request.</exception>
-    /// <exception cref="IdempotencyMismatchException">The key was used for another request.</exception>
+    /// <param name="replay">
+    /// Builds the result from a recorded outcome. It also returns whether the outcome still holds, which is false if, for example, the
+    /// recorded lease has expired.
+    /// </param>
+    /// <exception cref="IdempotencyInProgressException">This instance is still serving a request with the same key.</exception>
+    /// <exception cref="IdempotencyMismatchException">The key was used for a different request.</exception>
+    /// <exception cref="QuotaExceededException">The budget for idempotency records is exhausted.</exception>
     internal Task<T> RunAsync<T>(
         KeyedRequest? key,
-        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
+        Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
         Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay
     )
     {
@@ -65,39 +73,54 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
         return key is null ? attempt(null, deadline) : RunAsync(key, attempt, replay, deadline);
     }
 
+    /// <summary>Creates a shard if it is missing.</summary>
+    internal async Task EnsureShardAsync(string path, Deadline deadline)
+    {
+        if (!_knownShards.ContainsKey(path))
+        {
+            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, path, default, token), deadline);
+            _knownShards.TryAdd(path, true);
+        }
+    }
+
+    /// <summary>Whether the failure is a verdict on the request, as opposed to a problem of the service.</summary>
+    private static bool IsRejection(CoordinationException failure) =>
+        failure is not (StoreUnavailableException or EffectUnknownException or DrainingException or IdempotencyMismatchException);
+
+    private static StoredOutcome? Outcome(IdempotencyRecord record, NodeData? node) => node is null ? null : record.OutcomeIn(node);
+
     private async Task<T> RunAsync<T>(
         KeyedRequest key,
-        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
+        Func<IdempotencyRecord?, Deadline, Task<T>> attempt,
         Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay,
         Deadline deadline
     )
     {
-        await EnterAsync(key.Digest).ConfigureAwait(false);
+        await EnterAsync(key.Digest);
         try
         {
-            StoredOutcome? outcome = await FindAsync(new OutcomeRecord(_parent, key), deadline).ConfigureAwait(false);
+            StoredOutcome? outcome = await FindAsync(NewRecord(key), deadline);
             while (outcome is null)
             {
-                var record = new OutcomeRecord(_parent, key);
+                IdempotencyRecord record = NewRecord(key);
                 try
                 {
-                    T answer = await AttemptAsync(attempt, record, key.IsEnding, deadline).ConfigureAwait(false);
+                    await quotas.CheckRecordCapacityAsync(key.MayUseReserve);
+                    T result = await AttemptAsync(attempt, record, deadline);
                     if (record.IsDone)
                     {
-                        shares.Charge(StoreAccount.Current, record.Path, record.Bytes, record.Zxid);
-                        key.Record = Signer.Sign(key.Principal, record.Name);
-                        return answer;
+                        return result;
                     }
 
-                    outcome = await FindInSyncAsync(record, deadline).ConfigureAwait(false);
+                    outcome = await FindInSyncAsync(record, deadline);
                     if (outcome is null && !record.Collided)
                     {
-                        return answer;
+                        return result;
                     }
                 }
-                catch (CoordinationException e) when (IsRefusal(e))
+                catch (CoordinationException e) when (IsRejection(e))
                 {
-                    outcome = await FindInSyncAsync(record, deadline).ConfigureAwait(false);
+                    outcome = await FindInSyncAsync(record, deadline);
                     if (outcome is null)
                     {
                         throw;
@@ -105,8 +128,8 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
                 }
             }
 
-            (T again, key.Replayed) = await replay(outcome, Extended(deadline)).ConfigureAwait(false);
-            return again;
+            (T replayed, key.Replayed) = await replay(outcome, RenewIfPassed(deadline));
+            return replayed;
         }
         finally
         {
@@ -114,92 +137,70 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
         }
     }
 
-    /// <summary>
-    /// Makes sure of a shard. Whatever a recipe creates in one, under a name that is used once, is kept for as long as records are, and then removed.
-    /// </summary>
-    internal async Task EnsureShardAsync(string path, Deadline deadline)
-    {
-        if (!_knownShards.ContainsKey(path))
-        {
-            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, path, default, token), deadline).ConfigureAwait(false);
-            _knownShards.TryAdd(path, true);
-        }
-    }
+    private IdempotencyRecord NewRecord(KeyedRequest key) => new(_parent, key, options.IdempotencyRetention);
 
-    private async Task<T> AttemptAsync<T>(
-        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
-        OutcomeRecord record,
-        bool isEnding,
-        Deadline deadline
-    )
+    private async Task<T> AttemptAsync<T>(Func<IdempotencyRecord?, Deadline, Task<T>> attempt, IdempotencyRecord record, Deadline deadline)
     {
-        await shares.RequireRoomAsync(isEnding ? null : StoreAccount.Current, isNew: false).ConfigureAwait(false);
-        await EnsureShardAsync(record.ShardPath, deadline).ConfigureAwait(false);
-        T answer = await attempt(record, deadline).ConfigureAwait(false);
+        await EnsureShardAsync(record.ShardPath, deadline);
+        T result = await attempt(record, deadline);
         if (record.Collided)
         {
-            // Perhaps the shard is missing, because ZooKeeper's data was replaced.
+            // The shard may be missing because ZooKeeper's data was replaced.
             _knownShards.TryRemove(record.ShardPath, out _);
-            if (record.Refusal == ErrorCode.NoNode)
-            {
-                await Signer.PrepareAsync(anew: true, CancellationToken.None).ConfigureAwait(false);
-            }
         }
 
-        return record.Collided || record.Refusal == ErrorCode.Ok
-            ? answer
-            : throw new StoreUnavailableException($"ZooKeeper refuses the record of the request: {record.Refusal}.");
+        return record.Collided || record.Rejection == ErrorCode.Ok
+            ? result
+            : throw new StoreUnavailableException($"ZooKeeper rejected the request's idempotency record: {record.Rejection}.");
     }
 
-    private Task<StoredOutcome?> FindAsync(OutcomeRecord record, Deadline deadline) =>
+    private Task<StoredOutcome?> FindAsync(IdempotencyRecord record, Deadline deadline) =>
+        store.ReadAsync(async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token)), deadline);
+
+    private Task<StoredOutcome?> FindInSyncAsync(IdempotencyRecord record, Deadline deadline) =>
         store.ReadAsync(
-            async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token).ConfigureAwait(false)),
-            deadline
+            async (client, token) => Outcome(record, await StoreReader.GetLatestAsync(client, record.Path, token)),
+            RenewIfPassed(deadline)
         );
 
-    private Task<StoredOutcome?> FindInSyncAsync(OutcomeRecord record, Deadline deadline) =>
-        store.ReadAsync(
-            async (client, token) => Outcome(record, await StoreCalls.GetLatestAsync(client, record.Path, token).ConfigureAwait(false)),
-            Extended(deadline)
-        );
+    /// <summary>A request that has waited for a lock or a message has outlived its first deadline, and gets a new one.</summary>
+    private Deadline RenewIfPassed(Deadline deadline) =>
+        deadline.HasPassed(clock) ? Deadline.After(options.StoreDeadline, clock) : deadline;
 
-    /// <summary>Whether the failure is about the request, and not about the service.</summary>
-    private static bool IsRefusal(CoordinationException failure) =>
-        failure is not (StoreUnavailableException or EffectUnknownException or DrainingException or IdempotencyMismatchException);
-
-    private static StoredOutcome? Outcome(OutcomeRecord record, NodeData? node) => node is null ? null : record.OutcomeIn(node);
-
-    /// <summary>After a wait for something else than ZooKeeper, the time for asking it begins anew.</summary>
-    private Deadline Extended(Deadline deadline) => deadline.HasPassed(clock) ? Deadline.After(options.StoreDeadline, clock) : deadline;
-
+    /// <summary>Step 1.</summary>
     private async Task EnterAsync(string digest)
     {
-        if (Interlocked.Increment(ref _count) > MaxUnderWay)
+        if (Interlocked.Increment(ref _count) > MaxInFlight)
         {
             Interlocked.Decrement(ref _count);
-            throw new StoreUnavailableException("Too many requests with keys are under way already.");
+            throw new StoreUnavailableException($"This instance is already serving {MaxInFlight} requests with an idempotency key.");
         }
 
-        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var patience = Deadline.After(s_patience, clock);
-        while (!_underWay.TryAdd(digest, end))
+        var finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var deadline = Deadline.After(s_duplicateWait, clock);
+        while (!_inFlight.TryAdd(digest, finished))
         {
-            if (patience.HasPassed(clock))
+            if (deadline.HasPassed(clock))
             {
                 Interlocked.Decrement(ref _count);
                 throw new IdempotencyInProgressException();
             }
 
-            Task twin = _underWay.GetValueOrDefault(digest)?.Task ?? Task.CompletedTask;
-            // Timers know whole milliseconds: what is left beyond them would be no wait, again and again.
-            await twin.WaitAsync(patience.Remaining(clock) + TimeSpan.FromMilliseconds(1), clock)
+            // Timers round down to whole milliseconds. Without the extra one, the last fraction would be a busy loop.
+            Task original = _inFlight.GetValueOrDefault(digest)?.Task ?? Task.CompletedTask;
+            await original
+                .WaitAsync(deadline.Remaining(clock) + TimeSpan.FromMilliseconds(1), clock)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private void Leave(string digest)
     {
-        _ = _underWay.TryRemove(digest, out TaskCompletionSource? end) && end.TrySetResult();
+        if (_inFlight.TryRemove(digest, out TaskCompletionSource? finished))
+        {
+            finished.SetResult();
+        }
+
         Interlocked.Decrement(ref _count);
     }
 }

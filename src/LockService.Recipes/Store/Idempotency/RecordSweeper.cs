@@ -1,207 +1,155 @@
+using LockService.Recipes.Store.Background;
 using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Store.Idempotency;
 
 /// <summary>
-/// Removes the records of keyed requests that are old enough, and the markers of lanes whose instances are gone. No record is removed
-/// earlier than <see cref="CoordinationOptions.IdempotencyRetention"/> after its creation, whatever any wall clock says.
+/// Deletes idempotency records within a few seconds after their retention, never before it, and publishes the <see cref="RecordTotals"/>.
+/// It runs as one background loop on the elected instance.
 /// </summary>
 /// <remarks>
-/// 1. The elected instance claims the work by setting the data of <c>&lt;root&gt;/idempotency</c>. Every removal is conditional on that version: an
-/// earlier sweeper that goes on with what it has read can remove nothing any more, not even a record that was made anew under a name that it has
-/// read.
-/// 2. Every now and then it commits an empty change, and remembers its zxid and when that was (<see cref="ZxidAges"/>).
-/// 3. It lists a few shards, reads what is in them, and removes records created up to a zxid that is old enough. Then it pauses, so that a
-/// round through all shards takes <see cref="CoordinationOptions.IdempotencySweepInterval"/>.
-/// <para>Lost connection and expired session: what was not removed is met in the next round. A new sweeper has seen nothing yet, and
-/// removes nothing before it has been at work for the retention. Memory does not depend on the number of records.</para>
+/// <list type="number">
+/// <item>Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>.</item>
+/// <item>Refresh the <see cref="RecordIndex"/>.</item>
+/// <item>Delete the expired records. The same transaction writes the reduced totals to the parent, conditional on its version.</item>
+/// <item>Publish the totals if they have changed otherwise.</item>
+/// </list>
+/// <para>
+/// The parent's version fences out a former sweeper. Without it, a delayed deletion could hit a new record that a client has created by
+/// reusing an expired key (the ABA problem), and a retry of that request would be applied twice.
+/// </para>
+/// <para>
+/// A newly elected instance does not know the age of the existing records, so after a failover they stay for up to twice their retention.
+/// </para>
 /// </remarks>
-internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
+internal sealed class RecordSweeper(
+    StoreReader store,
+    CommitPipelines pipelines,
+    CoordinationOptions options,
+    TimeProvider clock,
+    ILogger<RecordSweeper> logger
+) : IAsyncDisposable
 {
-    private const int Shards = 4_096;
-    private const int ShardsInStep = 16;
-    private const int Steps = Shards / ShardsInStep;
+    private const int DeletesPerWrite = 500;
 
-    /// <summary>Records read or removed at once.</summary>
-    private const int Chunk = 100;
+    /// <summary>Each multiple of this many records adds one interval between sweeps, which bounds the load of listing them.</summary>
+    private const int RecordsPerInterval = 400_000;
 
-    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
 
-    private readonly string _parent = IdempotentRequests.PathOf(services.Options.Root);
+    /// <summary>
+    /// An instance also counts as not elected while it reconnects. Dropping the index at once would restart every retention.
+    /// </summary>
+    private static readonly TimeSpan s_indexKeptFor = TimeSpan.FromMinutes(5);
+
+    private readonly string _parent = IdempotentRequests.PathOf(options.Root);
+    private readonly RecordIndex _index = new(store, options, clock);
     private readonly BackgroundLoop _loop = new();
-    private ZxidAges _ages = new(services.Options.IdempotencyRetention, services.Clock);
+
+    /// <summary>
+    /// The parent's version after this sweeper's last write; null before the first write and while a write's outcome is unknown.
+    /// </summary>
     private int? _claim;
+    private long _electedAt;
 
-    /// <summary>Sweeps from now on whenever this instance is elected.</summary>
-    internal void Start(Func<bool> elected)
-    {
-        ILogger logger = services.Logs.CreateLogger<RecordSweeper>();
+    /// <summary>Starts the loop, which sweeps whenever this instance is the elected one.</summary>
+    internal void Start(Func<bool> isElected) =>
         _loop.RunAlways(
-            s_retryPause,
-            services.Clock,
-            stop => RunAsync(elected, stop),
-            reason => BackgroundFailure.Tell(logger, LogLevel.Information, "The records of keyed requests could not be swept", reason)
+            s_interval,
+            clock,
+            stop => RunAsync(isElected, stop),
+            reason => BackgroundFailure.Log(logger, LogLevel.Information, "Expired idempotency records could not be deleted", reason)
         );
-    }
 
-    /// <summary>One round through all shards and the markers, with a pause after every few shards.</summary>
-    /// <returns>False if another instance has claimed the work meanwhile.</returns>
-    internal async Task<bool> SweepAsync(TimeSpan pause, CancellationToken stop)
+    /// <summary>Runs one sweep. Calls must not overlap.</summary>
+    /// <exception cref="CoordinationException">ZooKeeper is unavailable, or another instance has taken over.</exception>
+    internal async Task SweepAsync(CancellationToken cancellationToken)
     {
-        _claim ??= await ClaimAsync(stop).ConfigureAwait(false);
-        for (int step = 0; step < Steps; step++)
+        ReadBatch batch = new ReadBatch().GetData(_parent).GetChildren(_parent);
+        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
+        if (read.Data(0) is not { } parent)
         {
-            if (_ages.WantsSighting)
-            {
-                CommitResult present = await services.Lanes.CommitAsync(NewUnit(), stop).ConfigureAwait(false);
-                if (!present.Committed)
-                {
-                    return false;
-                }
-
-                _ages.See(present.Zxid);
-            }
-
-            if (_ages.Old is { } old && !await SweepShardsAsync(step * ShardsInStep, old, stop).ConfigureAwait(false))
-            {
-                return false;
-            }
-
-            if (pause > TimeSpan.Zero)
-            {
-                await Task.Delay(pause, services.Clock, stop).ConfigureAwait(false);
-            }
+            Resign();
+            return;
         }
 
-        return _ages.Old is not { } age || await SweepMarkersAsync(age, stop).ConfigureAwait(false);
+        RecordTotals published = RecordTotals.Parse(parent.Data.Span);
+        if (parent.Stat.Version != _claim)
+        {
+            _index.Invalidate();
+            await WriteParentAsync(parent.Data, parent.Stat.Version, cancellationToken);
+        }
+
+        long zxid = await _index.RefreshAsync(read.Children(1) ?? [], _claim!.Value, cancellationToken);
+        (RecordTotals totals, List<ExpiredRecord> expired) = _index.Scan(zxid);
+        foreach (ExpiredRecord[] records in expired.Chunk(DeletesPerWrite))
+        {
+            published = totals = await DeleteAsync(records, totals, cancellationToken);
+        }
+
+        if (totals != published)
+        {
+            await WriteParentAsync(totals.ToBytes(), _claim.Value, cancellationToken);
+        }
     }
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    private async Task RunAsync(Func<bool> elected, CancellationToken stop)
+    private async Task RunAsync(Func<bool> isElected, CancellationToken stop)
     {
-        await services.Keyed.Signer.PrepareAsync(anew: false, stop).ConfigureAwait(false);
-        if (!elected() || !await SweepAsync(services.Options.IdempotencySweepInterval / Steps, stop).ConfigureAwait(false))
+        await Task.Delay(s_interval * (1 + (_index.Count / RecordsPerInterval)), clock, stop);
+        if (isElected())
         {
-            GiveUp();
-            await Task.Delay(s_retryPause, services.Clock, stop).ConfigureAwait(false);
+            _electedAt = clock.GetTimestamp();
+            await SweepAsync(stop);
+        }
+        else if (_index.Count > 0 && clock.GetElapsedTime(_electedAt) > s_indexKeptFor)
+        {
+            Resign();
         }
     }
 
-    private void GiveUp()
+    private void Resign()
     {
-        if (_claim is not null)
-        {
-            _claim = null;
-            _ages = new ZxidAges(services.Options.IdempotencyRetention, services.Clock);
-        }
-    }
-
-    private async Task<int> ClaimAsync(CancellationToken stop)
-    {
-        while (true)
-        {
-            NodeData? node = await services
-                .Store.ReadAsync(
-                    async (client, token) =>
-                    {
-                        await NodeTree.EnsureAsync(client, _parent, default, token).ConfigureAwait(false);
-                        return await client.GetDataAsync(_parent, token).ConfigureAwait(false);
-                    },
-                    stop
-                )
-                .ConfigureAwait(false);
-            if (node is not null)
-            {
-                AtomicWrite claim = new AtomicWrite(_parent).SetData(_parent, default, node.Stat.Version);
-                if ((await services.Lanes.CommitAsync(claim, stop).ConfigureAwait(false)).Committed)
-                {
-                    return node.Stat.Version + 1;
-                }
-            }
-        }
-    }
-
-    /// <returns>False if the claim is lost.</returns>
-    private async Task<bool> SweepShardsAsync(int first, long old, CancellationToken stop)
-    {
-        string[] shards = [.. Enumerable.Range(first, ShardsInStep).Select(shard => $"{_parent}/{shard:x3}")];
-        var listing = new ReadBatch();
-        Array.ForEach(shards, shard => listing.GetChildren(shard));
-        ReadBatchResult listed = await services
-            .Store.ReadAsync((client, token) => client.ReadAsync(listing, token), stop)
-            .ConfigureAwait(false);
-        for (int i = 0; i < shards.Length; i++)
-        {
-            foreach (string[] names in (listed.Children(i) ?? []).Chunk(Chunk))
-            {
-                string[] paths = [.. names.Select(name => $"{shards[i]}/{name}")];
-                if (!await RemoveAsync(paths, stat => stat.CreatedZxid <= old, stop).ConfigureAwait(false))
-                {
-                    return false;
-                }
-            }
-        }
-
-        return true;
+        _claim = null;
+        _index.Clear();
     }
 
     /// <summary>
-    /// Removes markers whose instance is not registered, and that were not changed for as long as records are kept. If the instance lives all the
-    /// same, its lane goes on with another marker.
+    /// Steps 1 and 4. If the reply is lost, the retry fails with a version conflict and the next sweep claims the role again.
     /// </summary>
-    private async Task<bool> SweepMarkersAsync(long old, CancellationToken stop)
+    private async Task WriteParentAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
     {
-        // The markers are listed first, so that their instances had time to register before the instances are listed.
-        IReadOnlyList<string> markers = await services
-            .Store.GetNamesAsync(GroupCommitters.PathOf(services.Options.Root), stop)
-            .ConfigureAwait(false);
-        HashSet<string> instances =
-        [
-            .. await services.Store.GetNamesAsync(InstanceRegistry.PathOf(services.Options.Root), stop).ConfigureAwait(false),
-        ];
-        IEnumerable<string> left = markers.Where(marker => !instances.Contains(LaneMarker.InstanceOf(marker)));
-        foreach (string[] names in left.Chunk(Chunk))
-        {
-            string[] paths = [.. names.Select(name => $"{GroupCommitters.PathOf(services.Options.Root)}/{name}")];
-            if (!await RemoveAsync(paths, stat => stat.ModifiedZxid <= old, stop).ConfigureAwait(false))
-            {
-                return false;
-            }
-        }
-
-        return true;
+        _claim = null;
+        await store.ReadAsync((client, token) => client.SetDataAsync(_parent, data, version, token), cancellationToken);
+        _claim = version + 1;
     }
 
-    /// <summary>Removes the nodes that are as old as wanted, on the versions read.</summary>
-    /// <returns>False if the claim is lost.</returns>
-    private async Task<bool> RemoveAsync(string[] paths, Func<Stat, bool> isOld, CancellationToken stop)
+    /// <summary>Step 3.</summary>
+    /// <returns>The totals without the deleted records.</returns>
+    private async Task<RecordTotals> DeleteAsync(ExpiredRecord[] records, RecordTotals totals, CancellationToken cancellationToken)
     {
-        var reading = new ReadBatch();
-        Array.ForEach(paths, path => reading.GetData(path));
-        ReadBatchResult read = await services
-            .Store.ReadAsync((client, token) => client.ReadAsync(reading, token), stop)
-            .ConfigureAwait(false);
-        AtomicWrite unit = NewUnit();
-        for (int i = 0; i < paths.Length; i++)
+        RecordTotals remaining = totals with
         {
-            if (read.Data(i) is { } node && isOld(node.Stat))
-            {
-                unit.Delete(paths[i], node.Stat.Version);
-            }
+            Count = totals.Count - records.Count(record => record.RecordBytes is not null),
+            DataBytes = totals.DataBytes - records.Sum(record => (long)(record.RecordBytes ?? 0)),
+        };
+        int version = _claim!.Value;
+        AtomicWrite write = new AtomicWrite(_parent).SetData(_parent, remaining.ToBytes(), version);
+        Array.ForEach(records, record => write.Delete($"{record.ShardPath}/{record.Name}", -1));
+        _claim = null;
+        CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
+        if (!result.Committed)
+        {
+            throw new StoreUnavailableException($"ZooKeeper rejected the deletion of expired idempotency records: {result.Error}.");
         }
 
-        if (unit.Operations.Count == 1)
-        {
-            return true;
-        }
-
-        // Refused for another reason than the claim: one of them was changed, or removed by hand. The next round looks anew.
-        CommitResult result = await services.Lanes.CommitAsync(unit, stop).ConfigureAwait(false);
-        return result.Committed || result.FailedIndex > 0;
+        _claim = version + 1;
+        Array.ForEach(records, _index.Remove);
+        return remaining;
     }
-
-    private AtomicWrite NewUnit() => new AtomicWrite(_parent).Check(_parent, _claim!.Value);
 }

@@ -85,7 +85,7 @@ internal sealed class CuratorLocks : INativeClient
         _process.Dispose();
     }
 
-    /// <summary>The first answer includes the start of the JVM.</summary>
+    /// <summary>Sends a command to the JVM. The first response also waits for the JVM to start.</summary>
     private async Task<string> AskAsync(int contender, string request)
     {
         var answered = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,7 +97,7 @@ internal sealed class CuratorLocks : INativeClient
             _process.StandardInput.Flush();
         }
 
-        return await Eventually.CompletesAsync($"Curator answers '{line}'", answered.Task, TimeSpan.FromSeconds(60));
+        return await Eventually.CompletesAsync($"Curator responds to '{line}'", answered.Task, TimeSpan.FromSeconds(60));
     }
 
     private async Task ReadAsync()

@@ -5,7 +5,8 @@ using LockService.ZooKeeper;
 namespace LockService.Api.Tests.EndToEnd.Native;
 
 /// <summary>
-/// kazoo's <c>Lock</c>, or its <c>WriteLock</c> and <c>ReadLock</c> that were told of Curator's names; each contender in a process of its own.
+/// kazoo's <c>Lock</c>, or its <c>WriteLock</c> and <c>ReadLock</c> configured to recognize Curator's znode names. Each contender is a
+/// separate process.
 /// </summary>
 internal sealed class KazooLocks(string zooKeeper, bool isPlain) : INativeClient
 {

@@ -12,22 +12,22 @@ public sealed class NativeClients : IAsyncLifetime
     /// <summary>Curator's <c>InterProcessMutex</c>.</summary>
     internal const string Mutex = "mutex";
 
-    /// <summary>kazoo's read/write lock, which was told of Curator's names.</summary>
+    /// <summary>kazoo's read/write lock, configured to recognize Curator's znode names.</summary>
     internal const string Kazoo = "kazoo";
 
-    /// <summary>kazoo's <c>Lock</c> as it comes.</summary>
+    /// <summary>kazoo's <c>Lock</c> with its default settings.</summary>
     internal const string Lock = "lock";
 
     private readonly Dictionary<string, INativeClient> _clients = [];
 
-    internal Cluster Cluster { get; private set; } = null!;
+    internal Cluster<InProcessService> Cluster { get; private set; } = null!;
 
-    /// <summary>The library's client, which lives as long as all tests here.</summary>
+    /// <summary>The library's client, shared by all tests of this fixture.</summary>
     internal INativeClient this[string library] => _clients[library];
 
     public async Task InitializeAsync()
     {
-        Cluster = await Cluster.StartAsync(
+        Cluster = await Tests.Cluster.StartInProcessAsync(
             await TestServer.StartAnyAsync(),
             2,
             "--LockService:SessionTimeoutMs=4000",
@@ -50,7 +50,7 @@ public sealed class NativeClients : IAsyncLifetime
         await Cluster.DisposeAsync();
     }
 
-    /// <summary>A client to be killed.</summary>
+    /// <summary>Starts a separate client that a test may kill.</summary>
     internal INativeClient StartNew(string library) =>
         library is Curator or Mutex
             ? new CuratorLocks(Cluster.ZooKeeper.ConnectString, isMutex: library == Mutex)

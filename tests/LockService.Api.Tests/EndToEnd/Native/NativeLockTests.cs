@@ -5,7 +5,8 @@ using Xunit;
 
 namespace LockService.Api.Tests.EndToEnd.Native;
 
-/// <summary>Programs that take a lock straight on ZooKeeper, with Curator or kazoo, and those that take it over HTTP.</summary>
+/// <summary>Interoperability between locks taken over HTTP and locks that Curator or kazoo take directly in ZooKeeper.</summary>
+[Trait("Category", "Integration")]
 public sealed class NativeLockTests(NativeClients clients) : IClassFixture<NativeClients>
 {
     public static TheoryData<string> Libraries => [NativeClients.Curator, NativeClients.Mutex, NativeClients.Kazoo, NativeClients.Lock];
@@ -13,7 +14,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     public static TheoryData<string> LibrariesWithReaders => [NativeClients.Curator, NativeClients.Kazoo];
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task They_exclude_each_other(string library)
+    public async Task Native_and_HTTP_holders_exclude_each_other(string library)
     {
         string name = $"{library}-contended";
         var witness = new ExclusionWitness();
@@ -54,7 +55,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(LibrariesWithReaders))]
-    public async Task Readers_share_and_writers_of_both_wait_for_readers_of_both(string library)
+    public async Task Readers_share_the_lock_and_writers_wait_for_both_native_and_HTTP_readers(string library)
     {
         string name = $"{library}-shared";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: true));
@@ -78,7 +79,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task A_native_waiter_is_seen_and_has_the_lock_when_the_lease_is_released(string library)
+    public async Task Native_waiter_is_visible_and_gets_the_lock_when_the_lease_is_released(string library)
     {
         string name = $"{library}-released";
         Answer grant = await AcquireAsync(0, name);
@@ -96,7 +97,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task A_native_waiter_has_the_lock_when_the_lease_runs_out(string library)
+    public async Task Native_waiter_gets_the_lock_when_the_lease_expires(string library)
     {
         string name = $"{library}-expired";
         Answer grant = await AcquireAsync(0, name, ttlMs: 1_000);
@@ -109,7 +110,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task A_waiter_over_HTTP_has_the_lock_when_the_native_holder_releases_it(string library)
+    public async Task HTTP_waiter_gets_the_lock_when_the_native_holder_releases_it(string library)
     {
         string name = $"{library}-given";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
@@ -122,7 +123,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task A_waiter_over_HTTP_has_the_lock_when_the_native_holders_session_has_died(string library)
+    public async Task HTTP_waiter_gets_the_lock_when_the_native_holders_session_expires(string library)
     {
         string name = $"{library}-died";
         await using INativeClient dying = clients.StartNew(library);
@@ -135,7 +136,9 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
         await ReleaseAsync(1, name, await Eventually.CompletesAsync("the waiter over HTTP is served", waiter));
     }
 
-    /// <summary>A <c>ReadLock</c> of kazoo as it comes waits for the writer that came later, who waits for it.</summary>
+    /// <summary>
+    /// By default, kazoo's <c>ReadLock</c> also waits for later writers, which would deadlock with a writer that waits for it.
+    /// </summary>
     [Theory, MemberData(nameof(LibrariesWithReaders))]
     public async Task A_native_reader_is_served_before_a_writer_that_came_after_it(string library)
     {

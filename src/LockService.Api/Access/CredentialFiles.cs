@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Options;
+using Microsoft.IdentityModel.Tokens;
+
+namespace LockService.Api.Access;
+
+/// <summary>The current content of the files that <see cref="AccessOptions"/> names. A property is null if its file is not configured.</summary>
+internal sealed class CredentialFiles
+{
+    private readonly ReloadedFile<KeyRing>? _principals;
+    private readonly ReloadedFile<JsonWebKeySet>? _tokenKeys;
+    private readonly ReloadedFile<ClientAuthorities>? _clientAuthorities;
+
+    public CredentialFiles(IOptions<AccessOptions> options, FileReloader files, TimeProvider clock)
+    {
+        if (options.Value.KeyFile is { } principals)
+        {
+            _principals = files.Watch<KeyRing>(principals, (bytes, previous) => KeyRing.Read(bytes, previous, clock));
+        }
+
+        if (options.Value.TokenKeyFile is { } tokenKeys)
+        {
+            _tokenKeys = files.Watch<JsonWebKeySet>(tokenKeys, (bytes, _) => TokenAuthentication.ReadKeys(bytes));
+        }
+
+        if (options.Value.ClientAuthorityFile is { } authorities)
+        {
+            _clientAuthorities = files.Watch<ClientAuthorities>(authorities, (bytes, previous) =>
+                previous?.File.AsSpan().SequenceEqual(bytes) is true ? previous : CertificateAuthentication.ReadAuthorities(bytes)
+            );
+        }
+    }
+
+    internal KeyRing? Principals => _principals?.Content;
+
+    internal JsonWebKeySet? TokenKeys => _tokenKeys?.Content;
+
+    internal ClientAuthorities? ClientAuthorities => _clientAuthorities?.Content;
+}

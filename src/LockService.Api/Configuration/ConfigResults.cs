@@ -1,0 +1,93 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Api.Requests;
+using LockService.Recipes.Configuration.Storage;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Configuration;
+
+/// <summary>200: a configuration value, exactly as it was stored.</summary>
+/// <param name="value">The version to return, including its value.</param>
+/// <param name="tag">The entity tag of the key, or of the specific version if one was requested.</param>
+internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult, IEndpointMetadataProvider
+{
+    internal const string VersionHeader = "X-Config-Version";
+
+    /// <summary>
+    /// The size of each write. All readers of a value share one copy, and Kestrel buffers only about this much per reader.
+    /// </summary>
+    private const int PartBytes = 32 * 1024;
+
+    private static readonly ProblemResult s_tooLarge = new(
+        ProblemKind.TooLarge,
+        "The value is larger than 512 KiB and cannot be returned over WebSocket or MCP. Use a plain HTTP request."
+    );
+
+    public async Task ExecuteAsync(HttpContext httpContext)
+    {
+        // A WebSocket or MCP response is buffered as one message, so large values are rejected there. Only requests that come directly from
+        // Kestrel have IHttpMaxRequestBodySizeFeature.
+        if (value.Pieces is not null && httpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is null)
+        {
+            throw new ProblemException(s_tooLarge);
+        }
+
+        HttpResponse response = httpContext.Response;
+        response.ContentType = value.State.ContentType;
+        response.ContentLength = value.State.Size;
+        response.Headers.ETag = tag;
+        // Prevents stored cross-site scripting: without the sandbox, an HTML value would run in the same origin as the console.
+        response.Headers.ContentSecurityPolicy = "sandbox";
+        response.Headers[VersionHeader] = value.State.Version.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        if (HttpMethods.IsHead(httpContext.Request.Method))
+        {
+            return;
+        }
+
+        if (value.Pieces is null)
+        {
+            await WriteAsync(httpContext, value.Body!.Value);
+            return;
+        }
+
+        await foreach (ReadOnlyMemory<byte> piece in value.Pieces.WithCancellation(httpContext.RequestAborted))
+        {
+            await WriteAsync(httpContext, piece);
+        }
+    }
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder)
+    {
+        builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status200OK, typeof(AnyBody), [AnyBodyMetadata.Unknown]));
+        builder.Metadata.Add(new HeaderMetadata("ETag", "The strong entity tag of the value."));
+        builder.Metadata.Add(new HeaderMetadata(VersionHeader, "The version number, starting at 1 when the key is created."));
+    }
+
+    private static async Task WriteAsync(HttpContext context, ReadOnlyMemory<byte> body)
+    {
+        for (int from = 0; from < body.Length; from += PartBytes)
+        {
+            await context.Response.BodyWriter.WriteAsync(body.Slice(from, Math.Min(PartBytes, body.Length - from)), context.RequestAborted);
+        }
+    }
+}
+
+/// <summary>404: the key or the requested version does not exist.</summary>
+internal sealed class ConfigNotFound(string key, long? version)
+    : ProblemResult(
+        ProblemKind.NotFound,
+        version is null ? $"The key '{key}' does not exist." : $"Version {version} of the key '{key}' does not exist."
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+}
+
+/// <summary>412: the key does not meet the If-Match or If-None-Match condition.</summary>
+internal sealed class ConfigChanged(string key)
+    : ProblemResult(
+        ProblemKind.PreconditionFailed,
+        $"The key '{key}' does not meet the If-Match or If-None-Match condition. It was not changed."
+    );

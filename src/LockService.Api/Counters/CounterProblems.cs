@@ -1,0 +1,54 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Contracts.Counters;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Counters;
+
+/// <summary>The errors specific to counters.</summary>
+internal static class CounterProblems
+{
+    internal static readonly ProblemKind OutOfRange = new(
+        CounterErrorCodes.OutOfRange,
+        409,
+        "The counter is out of range",
+        "The result would be out of range. The counter 'invoices' remains at 1000000."
+    )
+    {
+        Record = typeof(CounterOutOfRangeProblem),
+        ExampleFields = """{ "value": 1000000 }""",
+    };
+}
+
+/// <summary>404: the counter does not exist.</summary>
+internal sealed class CounterNotFound(string name)
+    : ProblemResult(ProblemKind.NotFound, $"The counter '{name}' does not exist. The first increment creates it."),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+}
+
+/// <summary>412: the counter does not meet the If-Match or If-None-Match condition.</summary>
+internal sealed class CounterChanged(string name)
+    : ProblemResult(
+        ProblemKind.PreconditionFailed,
+        $"The counter '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
+    );
+
+/// <summary>409: the counter is, or would be, outside the requested range or the range of a 64-bit integer.</summary>
+internal sealed class CounterOutOfRange(string sentence, long value)
+    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value }),
+        IEndpointMetadataProvider
+{
+    /// <summary>The error for a rejected increment.</summary>
+    internal static CounterOutOfRange WhenChanged(string name, long value) =>
+        new($"The result would be out of range. The counter '{name}' remains at {value}.", value);
+
+    /// <summary>The error for a read whose range condition was not met in time.</summary>
+    internal static CounterOutOfRange WhenRead(string name, long value) =>
+        new($"The counter '{name}' is {value}, which is outside the requested range.", value) { RetryAfter = TimeSpan.FromSeconds(1) };
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(CounterProblems.OutOfRange));
+}

@@ -1,0 +1,122 @@
+using System.Net.Sockets;
+using LockService.Api.Access;
+using LockService.EmbeddedStore;
+using LockService.Recipes;
+using Microsoft.Extensions.Options;
+
+namespace LockService.Api.Hosting;
+
+/// <summary>
+/// Owns the instance's <see cref="Recipes.Coordination"/> and, unless the state is in ZooKeeper, the embedded store. As a background service
+/// it waits for the first connection to the store, and stops the application if the store was written by an incompatible version.
+/// </summary>
+internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
+{
+    /// <summary>EROFS, for which .NET has no exception type.</summary>
+    private const int ReadOnlyFileSystem = 30;
+
+    private const string ProcessStatusFile = "/proc/self/status";
+
+    private readonly IHostApplicationLifetime _lifetime;
+    private readonly EmbeddedServer? _embedded;
+    private readonly IDisposable? _quotaSubscription;
+    private readonly Lazy<Task> _closed;
+
+    /// <exception cref="StartupException">The embedded store's directory or port cannot be used.</exception>
+    public CoordinationHost(
+        IServiceProvider services,
+        IOptionsMonitor<QuotaOptions> quotas,
+        IHostApplicationLifetime lifetime,
+        TimeProvider clock,
+        ILoggerFactory logs
+    )
+    {
+        _lifetime = lifetime;
+        _closed = new Lazy<Task>(CloseAsync);
+        CoordinationOptions options = services.GetCoordinationOptions() with
+        {
+            ScheduleAuthorizer = services.GetRequiredService<ScheduleAuthorization>().FindMissingPermission,
+        };
+        if (services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } store)
+        {
+            _embedded = Open(store, clock, logs.CreateLogger<EmbeddedServer>());
+            options = options with
+            {
+                InProcess = _embedded.Connect,
+                DiskHeadroom = () => _embedded.DiskHeadroom,
+                ZooKeeperMegabytes = (int)(store.MaxBytes >> 20),
+            };
+        }
+
+        Coordination = new Coordination(options, clock, logs);
+        _quotaSubscription = quotas.OnChange(changed => Coordination.ChangeQuotas(changed.ApplyTo(options)));
+    }
+
+    internal Coordination Coordination { get; }
+
+    /// <summary>The reason why this service stopped the application; null if it did not.</summary>
+    internal StartupException? Failure { get; private set; }
+
+    /// <summary>Closes the sessions and then the embedded store. Concurrent callers all wait until both are closed.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _closed.Value;
+        Dispose();
+    }
+
+    /// <summary>Names the user by uid too, because a user in a container often has no name, or a different one on the host.</summary>
+    internal static string CannotWrite(string? directory)
+    {
+        string? uid = File.Exists(ProcessStatusFile)
+            ? File.ReadLines(ProcessStatusFile).FirstOrDefault(line => line.StartsWith("Uid:", StringComparison.Ordinal))?.Split('\t')[2]
+            : null;
+        string user = uid is null ? Environment.UserName : $"{Environment.UserName} with uid {uid}".TrimStart();
+        return $"the user {user} cannot write to {directory}. Give the user access, mount a volume there, or set another directory.";
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        if (await Coordination.Layout.WaitAsync(stoppingToken) is { } mismatch)
+        {
+            Failure = new StartupException([$"{Setting.Section}:{nameof(StoreOptions.Root)}: {mismatch.Message}"]);
+
+            // Stopping a host that is still starting would make the start fail with a cancellation error.
+            _lifetime.ApplicationStarted.Register(_lifetime.StopApplication);
+        }
+    }
+
+    private async Task CloseAsync()
+    {
+        _quotaSubscription?.Dispose();
+        await Coordination.DisposeAsync();
+        _embedded?.Dispose();
+    }
+
+    private static EmbeddedServer Open(EmbeddedStoreOptions options, TimeProvider clock, ILogger<EmbeddedServer> log)
+    {
+        try
+        {
+            return new EmbeddedServer(options, clock, log);
+        }
+        catch (Exception e) when (Explain(e, options) is { } error)
+        {
+            throw new StartupException([$"{Setting.Section}:{error}"]);
+        }
+    }
+
+    /// <returns>The setting to change and why; null if the exception is not caused by a setting.</returns>
+    private static string? Explain(Exception exception, EmbeddedStoreOptions options) =>
+        exception switch
+        {
+            SocketException => $"EmbeddedPort: the service cannot listen at port {options.Port}: {exception.Message}. Set another one.",
+            StoreDamagedException => $"DataDirectory: {exception.Message} "
+                + "Restore a backup into a new directory with `lockctl restore FILE --to DIRECTORY`; "
+                + "docs/operations/backup-and-restore.md also says what to do if you have no backup.",
+            InvalidDataException => $"DataDirectory: {exception.Message} Use the program that wrote it, or `lockctl restore` a backup.",
+            UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem } =>
+                $"DataDirectory: {CannotWrite(options.Directory)}",
+            IOException when File.Exists(options.Directory) => $"DataDirectory: {options.Directory} is a file. Set a directory.",
+            IOException => $"DataDirectory: {exception.Message}",
+            _ => null,
+        };
+}

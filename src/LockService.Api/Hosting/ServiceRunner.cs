@@ -1,0 +1,101 @@
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.Extensions.Logging.Console;
+
+namespace LockService.Api.Hosting;
+
+/// <summary>Runs the application and logs where to find it.</summary>
+internal static partial class ServiceRunner
+{
+    /// <summary>
+    /// Calls <see cref="WebApplication.RunAsync"/>, but returns at the latest <see cref="GracefulShutdown.Deadline"/> after the shutdown
+    /// began. <see cref="HostOptions.ShutdownTimeout"/> cannot enforce that limit, because it does not cover the disposal of services,
+    /// where the telemetry exporters block on an unresponsive collector.
+    /// </summary>
+    /// <exception cref="StartupException">The store cannot be opened, or was written by an incompatible version.</exception>
+    internal static async Task RunWithShutdownDeadlineAsync(this WebApplication app)
+    {
+        ILogger log = app.Logger;
+        CoordinationHost store = app.Services.GetRequiredService<CoordinationHost>();
+        ConsoleLoggerProvider? console = app.Services.GetServices<ILoggerProvider>().OfType<ConsoleLoggerProvider>().FirstOrDefault();
+        using var deadline = new CancellationTokenSource();
+        using CancellationTokenRegistration started = app.Lifetime.ApplicationStarted.Register(() => LogStarted(app));
+        using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() =>
+            deadline.CancelAfter(GracefulShutdown.Deadline)
+        );
+        try
+        {
+            await app.RunAsync().WaitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            Log.DeadlineExceeded(log);
+
+            // Flushes the warning before the process exits.
+            console?.Dispose();
+        }
+
+        if (store.Failure is { } failure)
+        {
+            throw failure;
+        }
+    }
+
+    private static void LogStarted(WebApplication app)
+    {
+        ILogger log = app.Logger;
+        StoreOptions store = app.Services.GetOptions<StoreOptions>();
+        switch (store.ToEmbeddedStoreOptions())
+        {
+            case { Directory: { } directory }:
+                Log.UsesEmbeddedStore(log, directory);
+                break;
+            case not null:
+                Log.UsesMemory(log);
+                break;
+            default:
+                Log.UsesZooKeeper(log, store.ZooKeeper!, store.Root);
+                break;
+        }
+
+        ICollection<string> addresses = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        foreach (string address in addresses)
+        {
+            Log.Listening(log, address);
+        }
+
+        if (addresses.Select(BindingAddress.Parse).FirstOrDefault(address => !address.IsUnixPipe && !address.IsNamedPipe) is { } first)
+        {
+            // A browser cannot open a wildcard address.
+            string host = first.Host is "0.0.0.0" or "[::]" or "*" or "+" ? "localhost" : first.Host;
+            string url = $"{first.Scheme}://{host}:{first.Port}{app.Services.GetOptions<ServerOptions>().Prefix}";
+            Log.Pages(log, $"{url}/swagger", $"{url}/console");
+        }
+    }
+
+    private static partial class Log
+    {
+        // IDEs and dotnet watch wait for this wording before they open the browser.
+        [LoggerMessage(1, LogLevel.Information, "Now listening on: {Address}")]
+        internal static partial void Listening(ILogger log, string address);
+
+        [LoggerMessage(
+            2,
+            LogLevel.Information,
+            "The state is in the embedded store at {Directory}. To use Apache ZooKeeper, set LockService__ZooKeeper=host:2181"
+        )]
+        internal static partial void UsesEmbeddedStore(ILogger log, string directory);
+
+        [LoggerMessage(3, LogLevel.Information, "The state is in ZooKeeper at {Servers}, under {Root}")]
+        internal static partial void UsesZooKeeper(ILogger log, string servers, string root);
+
+        [LoggerMessage(4, LogLevel.Information, "Try the API in Swagger UI at {Swagger} or watch it in the web console at {Console}")]
+        internal static partial void Pages(ILogger log, string swagger, string console);
+
+        [LoggerMessage(5, LogLevel.Information, "The state is in memory and is lost when the service stops")]
+        internal static partial void UsesMemory(ILogger log);
+
+        [LoggerMessage(6, LogLevel.Warning, "The shutdown was cut short: ZooKeeper or the telemetry collector did not respond in time")]
+        internal static partial void DeadlineExceeded(ILogger log);
+    }
+}

@@ -1,0 +1,117 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Contracts.Locks;
+using LockService.Recipes;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Locks;
+
+/// <summary>The errors specific to locks.</summary>
+internal static class LockProblems
+{
+    internal static readonly ProblemKind Held = new(
+        LockErrorCodes.Held,
+        409,
+        "The lock is held",
+        "The lock 'report' is held by 'billing-7'."
+    )
+    {
+        RetryAfter = TimeSpan.FromSeconds(1),
+        Record = typeof(LockHeldProblem),
+        ExampleFields = $$"""{ "holders": [{{LockExamples.Holder}}], "queueLength": 0 }""",
+    };
+
+    internal static readonly ProblemKind ConversionConflict = new(
+        LockErrorCodes.ConversionConflict,
+        409,
+        "Another holder is upgrading the lock",
+        "Another holder is already waiting to upgrade this lock, so a second upgrade would deadlock. You still hold the lock in shared "
+            + "mode. Release it and acquire it again."
+    );
+}
+
+/// <summary>409: two shared holders tried to upgrade at the same time, and this request came second.</summary>
+internal sealed class ConversionConflict()
+    : ProblemResult(LockProblems.ConversionConflict, LockProblems.ConversionConflict.Example),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(LockProblems.ConversionConflict));
+}
+
+/// <summary>409: the lock is unavailable. The response lists its holders and counts its waiters.</summary>
+internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
+{
+    /// <summary>The maximum number of deadlocked owners named in the detail message.</summary>
+    private const int MaxListedOwners = 10;
+
+    internal LockHeld(AcquireResult.Held held)
+        : base(
+            LockProblems.Held,
+            DetailOf(held.States[0]) + DeadlockIn(held),
+            FieldsOf(held.States[0]) with
+            {
+                Deadlock = held.Deadlock,
+            }
+        ) => RetryAfter = held.RetryAfter;
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
+
+    /// <summary>Returns a sentence that describes the deadlock, or an empty string if there is none.</summary>
+    internal static string DeadlockIn(AcquireResult.Held held) =>
+        held.Deadlock is { } deadlock ? $" Deadlock detected: {string.Join(" -> ", deadlock.Take(MaxListedOwners))}." : "";
+
+    internal static string Closed(LockState state) =>
+        state.LastOwner is { } owner
+            ? $"The lock '{state.Name}' was released by '{owner}', but is unavailable until its minimum hold time has elapsed."
+            : $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was revoked.";
+
+    private static LockHeldProblem FieldsOf(LockState state) =>
+        new() { Holders = [.. state.Holders.Select(holder => holder.ToReply())], QueueLength = state.QueueLength };
+
+    private static string DetailOf(LockState state) =>
+        state.Holders switch
+        {
+            [] when state.Closed is not null => Closed(state),
+            [] => $"The lock '{state.Name}' was about to be granted to another waiter.",
+            [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
+            [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.Holders.Count - 1} more.",
+        };
+}
+
+/// <summary>409: at least one lock of a multi-lock request is unavailable.</summary>
+internal sealed class LocksHeld : ProblemResult, IEndpointMetadataProvider
+{
+    internal LocksHeld(AcquireResult.Held held)
+        : base(
+            LockProblems.Held,
+            DetailOf(held.States) + LockHeld.DeadlockIn(held),
+            FieldsOf(held.States) with
+            {
+                Deadlock = held.Deadlock,
+            }
+        ) => RetryAfter = held.RetryAfter;
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
+
+    private static LockHeldProblem FieldsOf(IReadOnlyList<LockState> states) =>
+        new()
+        {
+            Holders = [.. states.SelectMany(state => state.Holders.Select(holder => holder.ToReply() with { Name = state.Name }))],
+            QueueLength = states.Sum(state => state.QueueLength),
+        };
+
+    private static string DetailOf(IReadOnlyList<LockState> states)
+    {
+        if (states.FirstOrDefault(state => state.Holders.Count > 0) is { } held)
+        {
+            return $"The lock '{held.Name}' is held by '{held.Holders[0].Owner}'; {states.Count} of the locks {(states.Count == 1 ? "is" : "are")} not free.";
+        }
+
+        return states.FirstOrDefault(state => state.Closed is not null) is { } closed
+            ? LockHeld.Closed(closed)
+            : "The locks were about to be granted to another waiter.";
+    }
+}

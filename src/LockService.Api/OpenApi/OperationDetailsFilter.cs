@@ -1,0 +1,117 @@
+using System.Text.Json.Nodes;
+using LockService.Api.Requests;
+using Microsoft.OpenApi;
+using Swashbuckle.AspNetCore.SwaggerGen;
+
+namespace LockService.Api.OpenApi;
+
+/// <summary>Adds the parameters, request body, errors, examples and headers that Swashbuckle cannot infer from a route.</summary>
+internal sealed class OperationDetailsFilter : IOperationFilter
+{
+    private const string Json = "application/json";
+
+    public void Apply(OpenApiOperation operation, OperationFilterContext context)
+    {
+        operation.Responses ??= [];
+        OperationParameters.AddParameters(operation, context);
+        AddBody(operation, context);
+        OperationProblems.AddProblems(operation, context);
+        AddExamples(operation, Examples.Of(context));
+        AddHeaders(operation, context);
+        DescribeTag(operation, context);
+        operation.Responses = Sorted(operation.Responses);
+    }
+
+    private static void AddBody(OpenApiOperation operation, OperationFilterContext context)
+    {
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<AnyBodyMetadata>().Any())
+        {
+            operation.RequestBody = new OpenApiRequestBody
+            {
+                Required = true,
+                // Any content type is accepted. JSON is listed first because it is the most common and can have an example.
+                Content = new Dictionary<string, OpenApiMediaType>
+                {
+                    [Json] = new() { Schema = new OpenApiSchema() },
+                    [AnyBodyMetadata.ContentType] = new() { Schema = AnyBodyMetadata.Schema },
+                },
+            };
+            return;
+        }
+
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<CommandMetadata>().LastOrDefault() is not { } command)
+        {
+            return;
+        }
+
+        var content = new OpenApiMediaType { Schema = context.SchemaGenerator.GenerateSchema(command.Body, context.SchemaRepository) };
+        operation.RequestBody = new OpenApiRequestBody
+        {
+            Required = !command.IsOptional(),
+            Content = new Dictionary<string, OpenApiMediaType> { [Json] = content },
+        };
+    }
+
+    private static void AddExamples(OpenApiOperation operation, Examples examples)
+    {
+        if (operation.RequestBody?.Content?.TryGetValue(Json, out OpenApiMediaType? request) == true)
+        {
+            request.Example = JsonNode.Parse(examples.Requests[operation.OperationId!]);
+        }
+
+        foreach (OpenApiResponse response in operation.Responses!.Values.OfType<OpenApiResponse>())
+        {
+            if (response.Content?.TryGetValue(Json, out OpenApiMediaType? content) == true)
+            {
+                content.Example = JsonNode.Parse(examples.Replies[operation.OperationId!]);
+            }
+            else if (response.Content?.TryGetValue(AnyBodyMetadata.Unknown, out OpenApiMediaType? bytes) == true)
+            {
+                bytes.Example = examples.Replies[operation.OperationId!];
+            }
+            else if (response.Content?.TryGetValue(EventStream.ContentType, out OpenApiMediaType? events) == true)
+            {
+                events.Example = examples.Replies[operation.OperationId!];
+                response.Description = "A stream of server-sent events. The response stays open, so read it incrementally.";
+            }
+        }
+    }
+
+    private static void AddHeaders(OpenApiOperation operation, OperationFilterContext context)
+    {
+        foreach (HeaderMetadata header in context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<HeaderMetadata>())
+        {
+            foreach (
+                OpenApiResponse response in operation
+                    .Responses!.Where(response => response.Key.StartsWith('2'))
+                    .Select(response => response.Value)
+                    .OfType<OpenApiResponse>()
+            )
+            {
+                response.Headers ??= new Dictionary<string, IOpenApiHeader>();
+                response.Headers[header.Name] = new OpenApiHeader
+                {
+                    Description = header.Description,
+                    Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+                };
+            }
+        }
+    }
+
+    private static void DescribeTag(OpenApiOperation operation, OperationFilterContext context)
+    {
+        OpenApiTag tag = context.Document.Tags!.First(tag => tag.Name == operation.Tags!.First().Name);
+        tag.Description ??= context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<TagDescription>().LastOrDefault()?.Text;
+    }
+
+    private static OpenApiResponses Sorted(OpenApiResponses responses)
+    {
+        var sorted = new OpenApiResponses();
+        foreach ((string status, IOpenApiResponse response) in responses.OrderBy(response => response.Key, StringComparer.Ordinal))
+        {
+            sorted.Add(status, response);
+        }
+
+        return sorted;
+    }
+}

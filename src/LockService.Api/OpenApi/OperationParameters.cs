@@ -1,0 +1,51 @@
+using System.Text.Json.Nodes;
+using LockService.Api.Requests;
+using Microsoft.OpenApi;
+using Swashbuckle.AspNetCore.SwaggerGen;
+
+namespace LockService.Api.OpenApi;
+
+/// <summary>Adds an operation's parameters from the metadata that their binding types declare.</summary>
+internal static class OperationParameters
+{
+    internal static void AddParameters(OpenApiOperation operation, OperationFilterContext context)
+    {
+        operation.Parameters = [];
+        if (context.ApiDescription.RelativePath!.Contains($"{{{NameInPath.Parameter}}}", StringComparison.Ordinal))
+        {
+            Add(operation, NewName(Examples.Of(context).Name));
+        }
+
+        foreach (ParameterMetadata parameter in context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<ParameterMetadata>())
+        {
+            Add(operation, parameter);
+        }
+    }
+
+    private static ParameterMetadata NewName(string example)
+    {
+        OpenApiSchema schema = StringFormats.Name.ToSchema();
+        return new ParameterMetadata(
+            ParameterLocation.Path,
+            NameInPath.Parameter,
+            "The resource's name, percent-encoded. Write a slash as `%2F`.",
+            schema
+        )
+        {
+            Example = JsonValue.Create(example),
+        };
+    }
+
+    private static void Add(OpenApiOperation operation, ParameterMetadata parameter) =>
+        operation.Parameters!.Add(
+            new OpenApiParameter
+            {
+                Name = parameter.Name,
+                In = parameter.Place,
+                Required = parameter.IsRequired || parameter.Place == ParameterLocation.Path,
+                Description = parameter.Description,
+                Schema = parameter.Schema,
+                Example = parameter.Example,
+            }
+        );
+}

@@ -1,0 +1,71 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Contracts.Queues;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Queues;
+
+/// <summary>The errors specific to queues.</summary>
+internal static class QueueProblems
+{
+    internal static readonly ProblemKind Full = new(
+        QueueErrorCodes.Full,
+        409,
+        "The queue is full",
+        "The queue 'mails' has reached its limit of 100000 messages."
+    )
+    {
+        RetryAfter = TimeSpan.FromSeconds(1),
+    };
+
+    internal static readonly ProblemKind MessageNotFound = new(
+        QueueErrorCodes.MessageNotFound,
+        404,
+        "The message was not found",
+        "The message does not exist in the queue 'mails'. It may have been acknowledged or deleted."
+    );
+
+    internal static readonly ProblemKind MessageLeased = new(
+        QueueErrorCodes.MessageLeased,
+        409,
+        "The message is leased",
+        "The message is leased to a consumer and was not changed. To delete it anyway, use force=true."
+    );
+}
+
+/// <summary>404: the queue or the message does not exist.</summary>
+internal sealed class MessageNotFound(string queue)
+    : ProblemResult(
+        QueueProblems.MessageNotFound,
+        $"The message does not exist in the queue '{queue}'. It may have been acknowledged or deleted."
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(QueueProblems.MessageNotFound));
+}
+
+/// <summary>409: the message is leased to a consumer.</summary>
+internal sealed class MessageLeased()
+    : ProblemResult(QueueProblems.MessageLeased, QueueProblems.MessageLeased.Example),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(QueueProblems.MessageLeased));
+}
+
+/// <summary>412: the queue's settings do not meet the If-Match or If-None-Match condition.</summary>
+internal sealed class QueueChanged(string name)
+    : ProblemResult(
+        ProblemKind.PreconditionFailed,
+        $"The queue '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
+    );
+
+/// <summary>404: the queue does not exist.</summary>
+internal sealed class QueueNotFound(string name)
+    : ProblemResult(ProblemKind.NotFound, $"The queue '{name}' does not exist. The first enqueue creates it."),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+}

@@ -1,0 +1,40 @@
+using System.ComponentModel.DataAnnotations;
+using LockService.Recipes;
+
+namespace LockService.Api;
+
+/// <summary>The settings that can change while the service runs. Read them through <c>IOptionsMonitor</c>.</summary>
+internal sealed class QuotaOptions
+{
+    private static readonly CoordinationOptions s_defaults = new();
+
+    /// <summary>The request rate allowed to each principal, or to each address without one. Probes do not count. Default: no limit.</summary>
+    [Range(1, 1_000_000)]
+    public int? RequestsPerSecond { get; set; }
+
+    /// <summary>
+    /// The share of waiters, connections, unread responses and storage that one client may use. Default: 50 for principals and no limit
+    /// for anonymous clients. If it is set, it also applies to each anonymous address.
+    /// </summary>
+    [Range(1, 100)]
+    public int? PrincipalSharePercent { get; set; }
+
+    /// <summary>The MiB per second that all instances together may write, not counting values of up to 1 KiB. Default: 10.</summary>
+    [Range(1, 10_000)]
+    public int DataMegabytesPerSecond { get; set; } = s_defaults.DataMegabytesPerSecond;
+
+    /// <summary>The heap (<c>-Xmx</c>) of the smallest ZooKeeper server in MiB, which determines the storage quota. Default: 512.</summary>
+    [Range(1, 262_144)]
+    public int ZooKeeperMegabytes { get; set; } = s_defaults.ZooKeeperMegabytes;
+
+    /// <summary><see cref="PrincipalSharePercent"/>, or its default.</summary>
+    internal int SharePercent => PrincipalSharePercent ?? s_defaults.CallerSharePercent;
+
+    internal CoordinationOptions ApplyTo(CoordinationOptions options) =>
+        options with
+        {
+            CallerSharePercent = SharePercent,
+            DataMegabytesPerSecond = DataMegabytesPerSecond,
+            ZooKeeperMegabytes = ZooKeeperMegabytes,
+        };
+}

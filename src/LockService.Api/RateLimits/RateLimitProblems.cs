@@ -1,0 +1,50 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Contracts.RateLimits;
+using LockService.Recipes.RateLimits;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.RateLimits;
+
+/// <summary>429: too few tokens are available.</summary>
+internal sealed class RateLimited : ProblemResult, IEndpointMetadataProvider
+{
+    private static readonly ProblemKind s_kind = new(
+        RateLimitErrorCodes.RateLimited,
+        429,
+        "Rate limit exceeded",
+        "The rate limit 'mail' has too few tokens: 0 remaining. Retry after retryAfterMs."
+    )
+    {
+        RetryAfter = TimeSpan.FromMilliseconds(600),
+        Record = typeof(RateLimitedProblem),
+        ExampleFields = """{ "name": "mail", "allowed": false, "remaining": 0, "resetMs": 60000 }""",
+    };
+
+    internal RateLimited(TakeResult rejected)
+        : base(
+            s_kind,
+            $"The rate limit '{rejected.Name}' has too few tokens: {rejected.Remaining} remaining. Retry after retryAfterMs.",
+            new RateLimitedProblem
+            {
+                Name = rejected.Name,
+                Allowed = false,
+                Remaining = rejected.Remaining,
+                ResetMs = rejected.Reset.ToMilliseconds(),
+            }
+        ) => RetryAfter = rejected.RetryAfter;
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(s_kind));
+}
+
+/// <summary>404: the rate limit has no stored state.</summary>
+internal sealed class RateLimitNotFound(string name)
+    : ProblemResult(
+        ProblemKind.NotFound,
+        $"The rate limit '{name}' does not exist: it was never used, or all of its tokens are available again."
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+}

@@ -1,0 +1,92 @@
+using System.Reflection;
+using LockService.Api.Problems;
+using LockService.Api.Requests;
+using LockService.Contracts.Semaphores;
+using LockService.Recipes.Semaphores;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace LockService.Api.Semaphores;
+
+/// <summary>The errors specific to semaphores.</summary>
+internal static class SemaphoreProblems
+{
+    internal static readonly ProblemKind NoPermits = new(
+        SemaphoreErrorCodes.NoPermits,
+        409,
+        "There are not enough free permits",
+        "The semaphore 'licences' has 0 free permits of 5."
+    )
+    {
+        RetryAfter = TimeSpan.FromSeconds(1),
+        Record = typeof(NoPermitsProblem),
+        ExampleFields = $$"""{ "limit": 5, "available": 0, "holders": [{{SemaphoreExamples.Holder}}], "queueLength": 0 }""",
+    };
+
+    internal static readonly ProblemKind InUse = new(
+        SemaphoreErrorCodes.InUse,
+        409,
+        "The semaphore is in use",
+        "The semaphore 'licences' has holders or waiters. Use force=true to revoke its leases and delete it."
+    )
+    {
+        RetryAfter = TimeSpan.FromSeconds(1),
+    };
+
+    internal static InvalidRequest TooMany(long permits, int limit)
+    {
+        var errors = new RequestErrors();
+        errors.Add("permits", $"must be an integer from 1 to {limit}, but is {permits}.");
+        return new InvalidRequest(errors);
+    }
+}
+
+/// <summary>409: too few permits are available. The response lists the holders and counts the waiters.</summary>
+internal sealed class NoPermits : ProblemResult, IEndpointMetadataProvider
+{
+    internal NoPermits(PermitResult.NoPermits rejection)
+        : base(
+            SemaphoreProblems.NoPermits,
+            $"The semaphore '{rejection.State.Name}' has {rejection.State.Available} free permits of {rejection.State.Limit}.",
+            new NoPermitsProblem
+            {
+                Limit = rejection.State.Limit,
+                Available = rejection.State.Available,
+                Holders = [.. rejection.State.Holders.Select(holder => holder.ToReply())],
+                QueueLength = rejection.State.QueueLength,
+            }
+        ) => RetryAfter = rejection.RetryAfter;
+
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.NoPermits));
+}
+
+/// <summary>404: the semaphore was not created with PUT and is not in use.</summary>
+internal sealed class SemaphoreNotFound(string name)
+    : ProblemResult(
+        ProblemKind.NotFound,
+        $"The semaphore '{name}' does not exist. Create it with PUT, or send a limit with the acquire request."
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+}
+
+/// <summary>409: the semaphore cannot be deleted because it has holders or waiters.</summary>
+internal sealed class SemaphoreInUse(string name)
+    : ProblemResult(
+        SemaphoreProblems.InUse,
+        $"The semaphore '{name}' has holders or waiters. Use force=true to revoke its leases and delete it."
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.InUse));
+}
+
+/// <summary>412: the semaphore's settings do not meet the If-Match or If-None-Match condition.</summary>
+internal sealed class SemaphoreChanged(string name)
+    : ProblemResult(
+        ProblemKind.PreconditionFailed,
+        $"The semaphore '{name}' does not meet the If-Match or If-None-Match condition. It was not changed."
+    );

@@ -1,0 +1,64 @@
+// Tracks whether the service is reachable. During an outage, reads and streams wait here while a single probe polls /readyz with backoff.
+
+import { h, show } from './dom.js';
+
+const maxPause = 15_000;
+
+let back = Promise.resolve();
+let lost = false;
+
+/** Resolves immediately while the service is reachable, and otherwise when it is back. */
+export const whenAvailable = () => back;
+
+/** Resolves when the tab is visible. */
+export async function whenVisible() {
+  while (document.hidden) await new Promise(resolve => document.addEventListener('visibilitychange', resolve, { once: true }));
+}
+
+/** Starts probing after a request could not reach the service. */
+export function reportUnavailable(why) {
+  if (lost) return;
+  lost = true;
+  back = wait(why).then(() => {
+    lost = false;
+    showNotice();
+  });
+}
+
+async function wait(why) {
+  for (let pause = 1000; ; pause = Math.min(pause * 2, maxPause)) {
+    await countDown(why, pause);
+    try {
+      const response = await fetch(new URL('../readyz', import.meta.url), { cache: 'no-store', signal: AbortSignal.timeout(5000) });
+      if (response.status < 500) return;
+      why = (await response.json().catch(() => ({}))).detail ?? `The service returned ${response.status}.`;
+    } catch {
+      why = 'The service is unreachable.';
+    }
+  }
+}
+
+/** Shows a countdown to the next probe, and resolves when it ends or the user clicks the button. */
+function countDown(why, pause) {
+  return new Promise(resolve => {
+    const end = performance.now() + pause;
+    const timer = setInterval(tick, 250);
+    tick();
+
+    function tick() {
+      const left = end - performance.now();
+      if (left <= 0) go();
+      else showNotice(why, `Retrying in ${Math.ceil(left / 1000)} s.`, h('button', { type: 'button', onclick: go }, 'Retry now'));
+    }
+
+    function go() {
+      clearInterval(timer);
+      showNotice(why, 'Retrying…');
+      resolve();
+    }
+  });
+}
+
+function showNotice(why, ...more) {
+  show(document.getElementById('notice'), why && h('div', { class: 'notice' }, h('strong', null, why), ' The data below may be out of date. ', more));
+}

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text;
+using System.Text.Json;
+using LockService.Contracts;
+
+namespace LockService.Cli.Commands;
+
+/// <summary>The options and arguments that several commands share.</summary>
+internal static class CommonOptions
+{
+    internal static Option<Uri?> Url { get; } =
+        new("--url")
+        {
+            Description = "The service's base URL. Default: $LOCKSERVICE_URL, or http://127.0.0.1:8080.",
+            Recursive = true,
+            CustomParser = ParseUrl,
+        };
+
+    internal static Option<bool> Json { get; } = new("--json") { Description = "Print one JSON object per line.", Recursive = true };
+
+    internal static Option<Duration> Ttl { get; } =
+        Duration.CreateOption("--ttl", "How long the lease lasts without a renewal, from 500ms to 24h.", "30s", isTtl: true);
+
+    internal static Option<Duration> Wait { get; } =
+        Duration.CreateOption("--wait", "How long to wait in the queue, such as 10s. 0 tries once.", "forever");
+
+    internal static Option<int> Priority { get; } = CreatePriority("Waiters with a higher priority are served first, from 0 to 9.");
+
+    internal static Option<string?> Reason { get; } = new("--reason") { Description = "The reason to record in the audit log." };
+
+    internal static Option<string> Prefix { get; } =
+        new("--prefix") { Description = "Only names that start with this prefix.", DefaultValueFactory = _ => "" };
+
+    internal static Argument<string[]> Job { get; } = CreateJob();
+
+    /// <summary>Creates the argument that names a resource.</summary>
+    internal static Argument<string> Name(string noun) => RejectOptions(new Argument<string>(noun) { Description = $"The {noun}'s name." });
+
+    internal static Option<int> CreatePriority(string description)
+    {
+        var option = new Option<int>("--priority") { Description = description, HelpName = "number" };
+        option.Validators.Add(result =>
+        {
+            if (
+                result.Tokens is [var token]
+                && int.TryParse(token.Value, out int priority)
+                && priority is < 0 or > (int)LeaseLimits.MaxPriority
+            )
+            {
+                result.AddError($"--priority must be from 0 to 9, but is {priority}.");
+            }
+        });
+        return option;
+    }
+
+    /// <summary>Checks that a text is one JSON value. It is copied into the request unparsed, so anything else would corrupt that.</summary>
+    /// <exception cref="ArgumentException">The text is not valid JSON.</exception>
+    internal static JsonText ParseJson(string text, string what)
+    {
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(text);
+            return new JsonText(Encoding.UTF8.GetBytes(text.Trim()));
+        }
+        catch (JsonException e)
+        {
+            throw new ArgumentException($"{what} is not valid JSON. A string needs double quotes, as in '\"hello\"'. {e.Message}");
+        }
+    }
+
+    /// <summary>Without this check, a misspelled option would be accepted as the argument's value.</summary>
+    private static Argument<T> RejectOptions<T>(Argument<T> argument)
+    {
+        argument.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: ['-', ..] and var option }, ..])
+            {
+                result.AddError($"unknown option '{option}'.");
+            }
+        });
+        return argument;
+    }
+
+    private static Argument<string[]> CreateJob()
+    {
+        Argument<string[]> argument = RejectOptions(
+            new Argument<string[]>("command") { Description = "The program to run, and its arguments.", Arity = ArgumentArity.OneOrMore }
+        );
+        if (!OperatingSystem.IsLinux() && !OperatingSystem.IsMacOS())
+        {
+            argument.Validators.Add(result =>
+                result.AddError("running a command requires Linux or macOS. Use 'lockctl lock acquire' or a client library instead.")
+            );
+        }
+
+        return argument;
+    }
+
+    private static Uri? ParseUrl(ArgumentResult result)
+    {
+        if (Uri.TryCreate(result.Tokens[0].Value, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https")
+        {
+            return url;
+        }
+
+        result.AddError($"--url must begin with http:// or https://, but is '{result.Tokens[0].Value}'.");
+        return null;
+    }
+}

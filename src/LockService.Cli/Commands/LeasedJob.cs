@@ -1,0 +1,90 @@
+using System.Globalization;
+using LockService.Cli.Jobs;
+using LockService.Cli.Output;
+using LockService.Client;
+
+namespace LockService.Cli.Commands;
+
+/// <summary>Acquires a lock, permits or leadership, runs the user's command while it is held, and releases it.</summary>
+internal static class LeasedJob
+{
+    /// <summary>After waiting this long, lockctl reports who holds the resource.</summary>
+    private static readonly TimeSpan s_reportAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>The holder that was found may be this process, with its grant still in flight. This is how long the grant gets to arrive.</summary>
+    private static readonly TimeSpan s_grantLatency = TimeSpan.FromMilliseconds(300);
+
+    /// <param name="context">The invocation.</param>
+    /// <param name="name">The resource's name.</param>
+    /// <param name="acquire">Acquires the resource, or returns null if the wait ends first.</param>
+    /// <param name="holders">Reads the names of the current holders.</param>
+    /// <param name="variable">Returns an additional environment variable for the command.</param>
+    internal static async Task<int> RunAsync<THandle>(
+        CommandContext context,
+        string name,
+        Func<CancellationToken, Task<THandle?>> acquire,
+        Func<CancellationToken, Task<IEnumerable<string>>> holders,
+        Func<THandle, (string, string)>? variable = null
+    )
+        where THandle : LeaseHandle
+    {
+        using var signals = new Signals();
+        try
+        {
+            Task<THandle?> acquiring = acquire(signals.Stop);
+            if (!await CompletesWithinAsync(acquiring, s_reportAfter))
+            {
+                string heldBy = await Holders.DescribeAsync(holders);
+                if (heldBy.Length > 0 && !await CompletesWithinAsync(acquiring, s_grantLatency))
+                {
+                    ErrorOutput.Write($"waiting for {name}{heldBy}.");
+                }
+            }
+
+            await using THandle? held = await acquiring;
+            if (held is null)
+            {
+                ErrorOutput.Write($"could not acquire {name}{await Holders.DescribeAsync(holders)}.");
+                return ExitCodes.TryAgain;
+            }
+
+            return await RunAsync(context, name, held, signals, variable?.Invoke(held));
+        }
+        catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+        {
+            return signals.ExitCode;
+        }
+    }
+
+    /// <summary>Runs the command under a lease that is already held, and forwards signals to it.</summary>
+    internal static async Task<int> RunAsync(
+        CommandContext context,
+        string name,
+        LeaseHandle held,
+        Signals signals,
+        (string Name, string Value)? variable = null
+    )
+    {
+        var environment = new Dictionary<string, string>
+        {
+            ["LOCKSERVICE_NAME"] = name,
+            ["LOCKSERVICE_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture),
+        };
+        if (variable is { } extra)
+        {
+            environment[extra.Name] = extra.Value;
+        }
+
+        var job = new Job(context.Get(CommonOptions.Job), held.Lease, context.Get(CommonOptions.Ttl).Time) { Environment = environment };
+        int exitCode = await job.RunAsync(signals);
+        if (exitCode == ExitCodes.Lost && !held.IsHeld)
+        {
+            ErrorOutput.Write($"lost the lease on {name}, so the command was stopped.");
+        }
+
+        return exitCode;
+    }
+
+    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan time) =>
+        await Task.WhenAny(task, Task.Delay(time, TimeProvider.System)) == task;
+}

@@ -1,0 +1,145 @@
+using System.CommandLine;
+using LockService.Cli.Jobs;
+using LockService.Cli.Output;
+using LockService.Client;
+using LockService.Client.Calls;
+using LockService.Client.Leasing;
+using LockService.Contracts;
+using LockService.Contracts.Locks;
+
+namespace LockService.Cli.Commands;
+
+/// <summary><c>lockctl lock</c></summary>
+internal static class LockCommand
+{
+    private static readonly Argument<string> s_name = CommonOptions.Name("lock");
+    private static readonly Argument<string> s_leaseId = new("lease-id") { Description = "The lease id that 'lock acquire' printed." };
+
+    internal static Option<bool> Shared { get; } = new("--shared") { Description = "Acquire a shared (read) lock." };
+
+    internal static Command Create() =>
+        new("lock", "Acquire, renew, release and inspect locks.")
+        {
+            Acquire(),
+            Renew(),
+            Release(),
+            ForceRelease(),
+            ReadCommands.Get(ResourceKind.Locks, "report"),
+            ReadCommands.List(ResourceKind.Locks, "List locks that are held. Includes locks in a lock delay or minimum hold."),
+            ReadCommands.Watch(ResourceKind.Locks, "report"),
+            TopCommand.Create(),
+        };
+
+    private static CliCommand Acquire()
+    {
+        Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait if the lock is held, such as 10s or forever.", "0");
+        var owner = new Option<string?>("--owner") { Description = "The name to show as the holder. Default: host:pid." };
+        var command = new CliCommand(
+            "acquire",
+            "Acquire a lock and print its lease id. The lease is not renewed: it expires after --ttl unless you renew it. "
+                + "Exits with 75 if the lock is held. To hold a lock while a command runs, use 'lockctl run'.",
+            "lease=$(lockctl lock acquire report --ttl 1m --wait 10s)",
+            "lockctl lock acquire report --json | jq .fencingToken"
+        )
+        {
+            s_name,
+            CommonOptions.Ttl,
+            wait,
+            Shared,
+            CommonOptions.Priority,
+            owner,
+        };
+        return command.Writes(async context =>
+        {
+            AcquireRequest Request(long waitMs) =>
+                new()
+                {
+                    WaitMs = waitMs,
+                    TtlMs = context.Get(CommonOptions.Ttl).Milliseconds,
+                    Mode = context.Get(Shared) ? LockMode.Shared : LockMode.Exclusive,
+                    Priority = context.Get(CommonOptions.Priority),
+                    Owner = context.Get(owner) ?? context.Owner,
+                };
+
+            // Locks.AcquireAsync would return a handle, which releases the lock when this process ends.
+            using var signals = new Signals();
+            try
+            {
+                Granted<LeaseReply>? granted = await context.Client.Leases.AcquireAsync<AcquireRequest, LeaseReply>(
+                    PathOf(context, "acquire"),
+                    Request,
+                    reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                    timeoutCode: null,
+                    new LockOptions { Ttl = context.Get(CommonOptions.Ttl).Time, Wait = context.Get(wait).Time },
+                    signals.Stop
+                );
+                context.Print(granted!.Reply, granted.Reply.LeaseId);
+                return 0;
+            }
+            catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+            {
+                return signals.ExitCode;
+            }
+        });
+    }
+
+    private static CliCommand Renew()
+    {
+        Option<Duration> ttl = Duration.CreateOption("--ttl", "The new TTL, from 500ms to 24h. Default: unchanged.", isTtl: true);
+        const string Description = "Renew a lease. Exits with 124 if it has expired or was revoked.";
+        return new CliCommand("renew", Description, "lockctl lock renew report \"$lease\"") { s_name, s_leaseId, ttl }.Writes(
+            async context =>
+            {
+                var request = new RenewRequest
+                {
+                    LeaseId = context.Get(s_leaseId),
+                    TtlMs = (long?)context.Get(ttl).IfGiven?.TotalMilliseconds,
+                };
+                context.Print(await context.Client.Calls.SendAsync<LeaseReply>(Call.Post(PathOf(context, "renew"), request), default));
+            }
+        );
+    }
+
+    private static CliCommand Release()
+    {
+        const string Description = "Release a lease. Exits with 124 if it had already expired or was revoked.";
+        return new CliCommand("release", Description, "lockctl lock release report \"$lease\"") { s_name, s_leaseId }.Writes(
+            async context =>
+            {
+                Call call = Call.Post(PathOf(context, "release"), new ReleaseLockRequest { LeaseId = context.Get(s_leaseId) });
+                (await context.Client.Calls.SendAsync(call, default)).ThrowIfFailed();
+            }
+        );
+    }
+
+    private static CliCommand ForceRelease() =>
+        new CliCommand(
+            "force-release",
+            "Revoke the leases of all holders. Also ends a lock delay or minimum hold.",
+            "lockctl lock force-release report --reason 'the job hangs'"
+        )
+        {
+            s_name,
+            CommonOptions.Reason,
+        }.Writes(async context =>
+        {
+            string name = context.Get(s_name);
+            LockReply state = await context.Client.Locks.GetAsync(name);
+            if (state.Held || state.LockDelayRemainingMs is not null)
+            {
+                await context.Client.Locks.ForceReleaseAsync(name, context.Get(CommonOptions.Reason));
+            }
+
+            context.Print(state);
+            ErrorOutput.Write(
+                state switch
+                {
+                    { Held: true } => $"revoked {name} from {Holders.Name(state.Holders.Select(holder => holder.Owner))}.",
+                    { LockDelayRemainingMs: not null } => $"ended the lock delay or minimum hold of {name}.",
+                    _ => $"{name} was not held.",
+                }
+            );
+        });
+
+    private static string PathOf(CommandContext context, string action) => $"{ResourcePath.Of("locks", context.Get(s_name))}/{action}";
+}

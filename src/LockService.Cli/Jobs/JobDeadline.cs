@@ -1,0 +1,29 @@
+using LockService.Client.Leasing;
+
+namespace LockService.Cli.Jobs;
+
+/// <summary>When a job must stop, in nanoseconds of <see cref="LeaseClock"/>, which all processes on the machine share.</summary>
+/// <param name="TerminateAt">When the job gets SIGTERM: a fifth of the TTL before the lease can expire.</param>
+/// <param name="KillAt">When the job gets SIGKILL: a tenth of the TTL before the lease can expire.</param>
+internal readonly record struct JobDeadline(long TerminateAt, long KillAt)
+{
+    internal static long Now => LeaseClock.Instance.GetTimestamp();
+
+    /// <summary>Computes the deadline from a lease and its TTL.</summary>
+    internal static JobDeadline Of(Lease lease, TimeSpan ttl)
+    {
+        // Read the clock first. If the process is frozen between the two reads, the deadline is then too early rather than too late.
+        long now = Now;
+        long end = now + Nanoseconds(lease.Remaining);
+        return new JobDeadline(end - Nanoseconds(ttl / 5), end - Nanoseconds(ttl / 10));
+    }
+
+    /// <summary>The deadline after <c>lockctl</c> has died: SIGTERM now, and SIGKILL within five seconds.</summary>
+    internal JobDeadline Abandoned()
+    {
+        long now = Now;
+        return new JobDeadline(now, Math.Min(KillAt, now + Nanoseconds(TimeSpan.FromSeconds(5))));
+    }
+
+    private static long Nanoseconds(TimeSpan time) => time.Ticks * TimeSpan.NanosecondsPerTick;
+}

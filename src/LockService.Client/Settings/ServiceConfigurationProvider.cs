@@ -1,0 +1,220 @@
+using System.Net.ServerSentEvents;
+using System.Text;
+using LockService.Client.Calls;
+using LockService.Contracts;
+using LockService.Contracts.Configuration;
+using Microsoft.Extensions.Configuration;
+
+namespace LockService.Client.Settings;
+
+/// <summary>Provides the keys under a prefix, and reloads all of them when any key changes.</summary>
+/// <param name="calls">Sends the requests.</param>
+/// <param name="prefix">The key prefix.</param>
+/// <param name="isOptional">Whether the application may start without values.</param>
+/// <param name="cache">Stores the latest values; null for no file.</param>
+/// <param name="onError">Receives errors that do not stop the application.</param>
+internal sealed class ServiceConfigurationProvider(
+    ServiceCaller calls,
+    string prefix,
+    bool isOptional,
+    ConfigurationCache? cache,
+    Action<Exception> onError
+) : ConfigurationProvider, IDisposable
+{
+    /// <summary>List responses omit values larger than this.</summary>
+    private const int MaxListedBytes = 512 * 1024;
+
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long startup waits for the service if the application can start without it.</summary>
+    private static readonly TimeSpan s_startupTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stop = new();
+    private Task? _watching;
+    private bool _isLoaded;
+    private string? _lastError;
+
+    /// <summary><c>IConfigurationProvider</c> has no asynchronous load, so this blocks during startup.</summary>
+    public override void Load()
+    {
+        Task.Run(StartAsync).GetAwaiter().GetResult();
+        _watching ??= Task.Run(WatchAsync);
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+        calls.Dispose();
+    }
+
+    private async Task StartAsync()
+    {
+        bool canStartOffline = isOptional || cache?.Exists == true || _isLoaded;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        if (canStartOffline)
+        {
+            limit.CancelAfter(s_startupTimeout);
+        }
+
+        try
+        {
+            Apply(await ReadAsync(limit.Token).ConfigureAwait(false));
+        }
+        catch (Exception e) when (canStartOffline && (e is LockServiceException { IsTransient: true } || limit.IsCancellationRequested))
+        {
+            if (!_isLoaded && cache?.Read() is { } values)
+            {
+                Data = values;
+            }
+
+            Report(new TimeoutException($"The service is unavailable. Continuing with {Data.Count} cached values until it returns.", e));
+        }
+    }
+
+    /// <summary>Survives every error, because a stopped watcher would be indistinguishable from unchanged configuration.</summary>
+    private async Task WatchAsync()
+    {
+        CancellationToken stop = _stop.Token;
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                IAsyncEnumerable<SseItem<byte[]>> events = new EventStream(calls, TimeProvider.System).WatchAsync(
+                    ResourcePath.WithQuery("/v1/config", ("prefix", prefix)),
+                    stop
+                );
+                await foreach (SseItem<byte[]> _ in events.ConfigureAwait(false))
+                {
+                    if (Apply(await ReadAsync(stop).ConfigureAwait(false)))
+                    {
+                        OnReload();
+                    }
+
+                    _lastError = null;
+                }
+            }
+            catch (Exception e) when (!stop.IsCancellationRequested)
+            {
+                // The last values stay in place. The next stream starts with a resync, which reloads all keys.
+                Report(e);
+                await Task.Delay(s_retryDelay, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+            {
+                // The provider was disposed.
+            }
+        }
+    }
+
+    /// <returns>Whether any value changed.</returns>
+    private bool Apply(Dictionary<string, string?> values)
+    {
+        if (_isLoaded && values.Count == Data.Count && values.All(one => Data.TryGetValue(one.Key, out string? old) && old == one.Value))
+        {
+            return false;
+        }
+
+        (Data, _isLoaded) = (values, true);
+        try
+        {
+            cache?.Write(values);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Report(e);
+        }
+
+        return true;
+    }
+
+    /// <summary>Reports a failure, unless it repeats the previous one.</summary>
+    private void Report(Exception failure)
+    {
+        if (failure.Message == _lastError)
+        {
+            return;
+        }
+
+        _lastError = failure.Message;
+        try
+        {
+            onError(failure);
+        }
+        catch (Exception)
+        {
+            // A failing error callback must not stop the watcher.
+        }
+    }
+
+    private async Task<Dictionary<string, string?>> ReadAsync(CancellationToken cancellationToken)
+    {
+        var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        IAsyncEnumerable<ConfigItem> items = calls.ListAsync<ConfigListReply, ConfigItem>(
+            "/v1/config?values=true",
+            prefix,
+            page => new(page.Items, page.Next),
+            cancellationToken
+        );
+        await foreach (ConfigItem item in items.ConfigureAwait(false))
+        {
+            string section = item.Key[prefix.Length..].Replace('.', ':').Trim(':');
+            if (item.Size > MaxListedBytes)
+            {
+                await ReadLargeValueAsync(data, section, item.Key, cancellationToken).ConfigureAwait(false);
+            }
+            else if (item.Value is { } json)
+            {
+                Flatten(data, section, json);
+            }
+            else
+            {
+                data[section] = item.Text ?? item.Base64;
+            }
+        }
+
+        return data;
+    }
+
+    private async Task ReadLargeValueAsync(
+        Dictionary<string, string?> data,
+        string section,
+        string key,
+        CancellationToken cancellationToken
+    )
+    {
+        CallResult result = await calls.SendAsync(Call.Get(ResourcePath.Of("config", key)), cancellationToken).ConfigureAwait(false);
+        if (!result.SucceededUnless(ErrorCodes.NotFound))
+        {
+            return;
+        }
+
+        if (result.ContentType?.Contains("json", StringComparison.OrdinalIgnoreCase) == true)
+        {
+            Flatten(data, section, new JsonText(result.Body));
+        }
+        else
+        {
+            data[section] = Encoding.UTF8.GetString(result.Body);
+        }
+    }
+
+    /// <summary>
+    /// Uses the framework's JSON provider, so that a value is flattened exactly like a settings file. That provider requires an object at
+    /// the top level, hence the wrapper.
+    /// </summary>
+    private static void Flatten(Dictionary<string, string?> data, string section, JsonText json)
+    {
+        const string top = "top";
+        using var document = new MemoryStream(Encoding.UTF8.GetBytes($"{{\"{top}\":{json}}}"));
+        using var read = (ConfigurationRoot)new ConfigurationBuilder().AddJsonStream(document).Build();
+        foreach ((string key, string? value) in read.AsEnumerable())
+        {
+            string path = $"{section}{key[top.Length..]}".Trim(':');
+            if (value is not null && path.Length > 0)
+            {
+                data[path] = value;
+            }
+        }
+    }
+}

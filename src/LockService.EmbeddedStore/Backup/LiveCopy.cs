@@ -1,0 +1,97 @@
+namespace LockService.EmbeddedStore.Backup;
+
+/// <summary>Copies a SQLite database while another process writes to it.</summary>
+/// <remarks>
+/// <para>SQLite's backup API cannot be used, because the store holds an exclusive lock on the database for as long as it runs.</para>
+/// <para>
+/// The database file is copied first and its write-ahead log second. A concurrent checkpoint may leave torn pages in the first copy, but it
+/// only writes pages that are also in the log. SQLite changes the header of the log before it overwrites any frame
+/// (sqlite.org/fileformat2.html, "WAL Reset"). So if the header is the same before and after both copies, the copied log contains every
+/// page that may be torn, and SQLite recovers as it would after a crash. If the header has changed, the copy is repeated.
+/// </para>
+/// </remarks>
+internal static class LiveCopy
+{
+    private const int LogHeaderBytes = 32;
+    private const int BufferBytes = 1024 * 1024;
+
+    /// <summary>SQLite locks 512 bytes at this offset and never stores data in them. On Windows, reading locked bytes fails.</summary>
+    private const long LockBytesOffset = 1L << 30;
+
+    private const int LockBytesLength = 512;
+
+    /// <summary>
+    /// The log is reset after every 4 MiB of writes. Retries are faster than the first attempt, because the file is cached.
+    /// </summary>
+    private const int MaxAttempts = 100;
+
+    /// <exception cref="IOException">A disk failed, or the log was reset during every attempt.</exception>
+    internal static void Make(string source, string target) => Make(source, target, CopyFile);
+
+    /// <summary>Lets a test interleave writes with the copying of the two files.</summary>
+    internal static void Make(string source, string target, Action<string, string> copyFile)
+    {
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            string before = ReadGeneration(source);
+            copyFile(source, target);
+            copyFile($"{source}-wal", $"{target}-wal");
+            if (ReadGeneration(source) == before)
+            {
+                return;
+            }
+        }
+
+        throw new IOException($"{source} changes faster than it can be copied. Retry under less load, or back up a snapshot of its disk.");
+    }
+
+    /// <summary>Copies one file that may be open for writing. A missing write-ahead log is copied as an empty one.</summary>
+    internal static void CopyFile(string sourcePath, string targetPath)
+    {
+        // Overwrite in place. Truncating the previous attempt first makes some file systems flush it to disk.
+        using Stream source = Open(sourcePath);
+        using FileStream target = File.OpenWrite(targetPath);
+        byte[] buffer = new byte[BufferBytes];
+        while (true)
+        {
+            if (target.Position == LockBytesOffset && source.Length > LockBytesOffset && !IsLog(sourcePath))
+            {
+                source.Position += LockBytesLength;
+                target.Position += LockBytesLength;
+            }
+
+            int count = source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+            target.Write(buffer, 0, count);
+            if (count < buffer.Length)
+            {
+                break;
+            }
+        }
+
+        target.SetLength(target.Position);
+    }
+
+    /// <summary>Returns a value that changes when the log is reset. Without a log, it changes when the database file is written.</summary>
+    private static string ReadGeneration(string database)
+    {
+        using Stream log = Open($"{database}-wal");
+        byte[] header = new byte[LogHeaderBytes];
+        return log.ReadAtLeast(header, LogHeaderBytes, throwOnEndOfStream: false) == LogHeaderBytes
+            ? Convert.ToHexString(header)
+            : $"{File.GetLastWriteTimeUtc(database):O}";
+    }
+
+    private static Stream Open(string path)
+    {
+        try
+        {
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        }
+        catch (FileNotFoundException) when (IsLog(path))
+        {
+            return Stream.Null;
+        }
+    }
+
+    private static bool IsLog(string path) => path.EndsWith("-wal", StringComparison.Ordinal);
+}

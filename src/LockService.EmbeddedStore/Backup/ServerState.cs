@@ -1,0 +1,38 @@
+using LockService.EmbeddedStore.Tree;
+
+namespace LockService.EmbeddedStore.Backup;
+
+/// <summary>The complete state of an embedded store or a ZooKeeper server, as held in memory during a backup or a restore.</summary>
+internal sealed class ServerState
+{
+    /// <summary>
+    /// How many epochs a restored store skips. The original may have kept running after the backup, using one epoch per restart or leader
+    /// election. Fencing tokens keep increasing as long as it used fewer epochs than this. JSON numbers are exact up to epoch 2,097,151.
+    /// </summary>
+    private const int SkippedEpochs = 1_000;
+
+    internal DataTree Tree { get; } = new();
+
+    /// <summary>The open sessions and their timeouts.</summary>
+    internal Dictionary<long, TimeSpan> Sessions { get; } = [];
+
+    /// <summary>The zxid of the last transaction.</summary>
+    internal long Zxid { get; set; }
+
+    /// <summary>The time of the last transaction replayed from a log, in Unix milliseconds. 0 if there was none.</summary>
+    internal long ChangedAt { get; set; }
+
+    /// <summary>The zxid at which a restored store starts.</summary>
+    internal long NextZxid => ((Zxid >> 32) + SkippedEpochs) << 32;
+
+    /// <summary>Deletes ephemeral znodes whose session is not in <see cref="Sessions"/>. They would otherwise never expire.</summary>
+    internal void DeleteOrphans()
+    {
+        foreach (TreeNode node in Tree.ParentsFirst.Where(node => node.Kind == NodeKind.Ephemeral && !Sessions.ContainsKey(node.Owner)))
+        {
+            Tree.Delete(node, Zxid);
+        }
+
+        Tree.Commit();
+    }
+}

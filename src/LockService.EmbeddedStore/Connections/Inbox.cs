@@ -1,0 +1,61 @@
+namespace LockService.EmbeddedStore.Connections;
+
+/// <summary>Frames received on a connection. Null frames mean that the connection was closed.</summary>
+internal readonly record struct Received(ClientConnection Connection, FrameBatch? Frames);
+
+/// <summary>
+/// The queue that carries requests from the connections' threads to the server thread. Thread-safe, with a single consumer.
+/// </summary>
+internal sealed class Inbox
+{
+    private readonly object _gate = new();
+    private List<Received> _waiting = [];
+    private List<Received> _taken = [];
+    private bool _closed;
+
+    /// <summary>Queues frames, or null to report a disconnect. If the inbox is closed, closes the connection instead.</summary>
+    internal void Add(ClientConnection connection, FrameBatch? frames)
+    {
+        lock (_gate)
+        {
+            if (!_closed)
+            {
+                _waiting.Add(new Received(connection, frames));
+                if (_waiting.Count == 1)
+                {
+                    Monitor.Pulse(_gate);
+                }
+
+                return;
+            }
+        }
+
+        connection.Close();
+    }
+
+    /// <summary>Waits until the inbox is not empty or the timeout elapses.</summary>
+    /// <returns>Everything queued since the last call, valid until the next call. Null if the inbox is closed.</returns>
+    internal IReadOnlyList<Received>? Take(TimeSpan atMost)
+    {
+        lock (_gate)
+        {
+            if (_waiting.Count == 0 && !_closed && atMost > TimeSpan.Zero)
+            {
+                Monitor.Wait(_gate, atMost);
+            }
+
+            _taken.Clear();
+            (_waiting, _taken) = (_taken, _waiting);
+            return _closed ? null : _taken;
+        }
+    }
+
+    internal void Close()
+    {
+        lock (_gate)
+        {
+            _closed = true;
+            Monitor.Pulse(_gate);
+        }
+    }
+}

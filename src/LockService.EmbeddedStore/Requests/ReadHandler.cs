@@ -1,0 +1,178 @@
+using LockService.EmbeddedStore.Access;
+using LockService.EmbeddedStore.Connections;
+using LockService.EmbeddedStore.Tree;
+using LockService.EmbeddedStore.Watches;
+using LockService.ZooKeeper;
+using LockService.ZooKeeper.Protocol;
+
+namespace LockService.EmbeddedStore.Requests;
+
+/// <summary>
+/// Handles read requests and registers the one-time watches that they ask for. The comments give each request's wire format.
+/// </summary>
+internal sealed class ReadHandler(DataTree tree, WatchRegistry watches)
+{
+    /// <summary>
+    /// Limits the response to a multiRead, because a request of 1 MB can ask for the same large znode ten thousand times.
+    /// </summary>
+    private const int MaxReply = 64 * 1024 * 1024;
+
+    // exists: ustring path, bool watch; reply: Stat. A watch on a missing znode fires when the znode is created.
+    internal ErrorCode Exists(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
+    {
+        string path = reader.ReadPath();
+        bool watch = reader.ReadBool();
+        TreeNode? node = tree.Find(path);
+        if (path.Contains('\0', StringComparison.Ordinal))
+        {
+            return ErrorCode.BadArguments;
+        }
+
+        if (node is not null && !AccessRules.Allows(node.Acl, Permissions.Read, caller.Identities))
+        {
+            return ErrorCode.NoAuth;
+        }
+
+        if (watch)
+        {
+            watches.Data.Add(path, caller, WatchModes.Once);
+        }
+
+        if (node is null)
+        {
+            return ErrorCode.NoNode;
+        }
+
+        reply.WriteStat(node.Stat);
+        return ErrorCode.Ok;
+    }
+
+    // getData: ustring path, bool watch; reply: buffer data, Stat
+    internal ErrorCode GetData(ref JuteReader reader, ClientConnection caller, JuteWriter reply, bool mayWatch = true)
+    {
+        string path = reader.ReadPath();
+        bool watch = reader.ReadBool() && mayWatch;
+        ErrorCode error = Find(path, Permissions.Read, caller, out TreeNode? node);
+        if (error == ErrorCode.Ok)
+        {
+            if (watch)
+            {
+                watches.Data.Add(path, caller, WatchModes.Once);
+            }
+
+            reply.WriteNullableBuffer(node!.Data);
+            reply.WriteStat(node.Stat);
+        }
+
+        return error;
+    }
+
+    // getChildren, getChildren2: ustring path, bool watch; reply: vector<ustring> names, and for getChildren2 Stat
+    internal ErrorCode GetChildren(ref JuteReader reader, ClientConnection caller, JuteWriter reply, bool withStat, bool mayWatch = true)
+    {
+        string path = reader.ReadPath();
+        bool watch = reader.ReadBool() && mayWatch;
+        ErrorCode error = Find(path, Permissions.Read, caller, out TreeNode? node);
+        if (error == ErrorCode.Ok)
+        {
+            if (watch)
+            {
+                watches.Children.Add(path, caller, WatchModes.Once);
+            }
+
+            reply.WriteInt(node!.ChildCount);
+            foreach (TreeNode child in node.Children)
+            {
+                reply.WriteString(child.Name);
+            }
+
+            if (withStat)
+            {
+                reply.WriteStat(node.Stat);
+            }
+        }
+
+        return error;
+    }
+
+    // getACL: ustring path; reply: vector<ACL> acl, Stat
+    internal ErrorCode GetAcl(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
+    {
+        ErrorCode error = Find(reader.ReadPath(), Permissions.Read | Permissions.Admin, caller, out TreeNode? node);
+        if (error == ErrorCode.Ok)
+        {
+            bool isAdmin = AccessRules.Allows(node!.Acl, Permissions.Admin, caller.Identities);
+            reply.WriteAcl(isAdmin ? node.Acl : AccessRules.Masked(node.Acl));
+            reply.WriteStat(node.Stat);
+        }
+
+        return error;
+    }
+
+    // getAllChildrenNumber: ustring path; reply: int descendants
+    internal ErrorCode CountDescendants(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
+    {
+        ErrorCode error = Find(reader.ReadPath(), Permissions.Read, caller, out TreeNode? node);
+        if (error == ErrorCode.Ok)
+        {
+            reply.WriteInt(node!.Subtree().Count() - 1);
+        }
+
+        return error;
+    }
+
+    // getEphemerals: ustring prefix, blank for all; reply: vector<ustring> paths of this session's ephemeral znodes
+    internal ErrorCode GetEphemerals(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
+    {
+        string prefix = reader.ReadString();
+        // ZooKeeper trims the prefix with Java's String.trim, which also removes control characters.
+        bool all = string.Concat(prefix.Where(c => c > ' ')) is "" or "/";
+        reply.WriteStrings([
+            .. tree.EphemeralsOf(caller.Session!.Id)
+                .Select(node => node.Path)
+                .Where(path => all || path.StartsWith(prefix, StringComparison.Ordinal)),
+        ]);
+        return ErrorCode.Ok;
+    }
+
+    // multiRead: per operation, a MultiHeader and a getChildren or getData request; reply: per operation, a MultiHeader and the result, or
+    // type -1 and int error. The watch flags are ignored.
+    internal ErrorCode Multi(ref JuteReader reader, ClientConnection caller, JuteWriter reply)
+    {
+        while (MultiHeader.TryRead(ref reader, out OpCode op))
+        {
+            if (op is not (OpCode.GetChildren or OpCode.GetData))
+            {
+                return ErrorCode.MarshallingError;
+            }
+
+            if (reply.Length > MaxReply)
+            {
+                return ErrorCode.ThrottledOp;
+            }
+
+            int start = reply.Length;
+            MultiHeader.WriteResult(reply, op);
+            ErrorCode error =
+                op == OpCode.GetData
+                    ? GetData(ref reader, caller, reply, mayWatch: false)
+                    : GetChildren(ref reader, caller, reply, withStat: false, mayWatch: false);
+            if (error != ErrorCode.Ok)
+            {
+                reply.Rewind(start);
+                MultiHeader.WriteError(reply, error);
+            }
+        }
+
+        MultiHeader.WriteEnd(reply);
+        return ErrorCode.Ok;
+    }
+
+    private ErrorCode Find(string path, Permissions wanted, ClientConnection caller, out TreeNode? node)
+    {
+        node = tree.Find(path);
+        return node is null ? ErrorCode.NoNode
+            : AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.Ok
+            : ErrorCode.NoAuth;
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Microsoft.Win32.SafeHandles;
+
+namespace LockService.EmbeddedStore.Storage;
+
+/// <summary>The content of the <see cref="ControlFile"/>.</summary>
+/// <param name="StoreId">A random number that the database contains too. It reveals a file that was copied from another store.</param>
+/// <param name="Position">A <see cref="Journal.Position"/> that the database has durably reached. 0 before the first commit.</param>
+internal readonly record struct ControlRecord(long StoreId, long Position);
+
+/// <summary>
+/// Records, outside SQLite, how far the database has been committed, so that lost commits are detected at the next start.
+/// </summary>
+/// <remarks>
+/// <para>
+/// SQLite treats a corrupt frame in its write-ahead log as the end of the log, and a missing log as an empty one. The result is a valid
+/// but older database. No checksum inside the database can reveal that, nor an older copy of the file.
+/// </para>
+/// <para>
+/// The position is written after each commit is durable and before it is acknowledged. It is therefore never ahead of an undamaged
+/// database, and a database that is behind it has lost data. The write is not flushed, because that would double the cost of a commit.
+/// The position is exact after the process is killed, but after a power failure it may lag by the operating system's write-back delay.
+/// </para>
+/// <para>Format: int64 store id, int64 position, XXH3 of both. It fits in one disk sector, so a power failure cannot tear it.</para>
+/// </remarks>
+internal sealed class ControlFile : IDisposable
+{
+    private const int ContentSize = 2 * sizeof(long);
+    private const int FileSize = ContentSize + sizeof(ulong);
+
+    /// <summary>A backup reads the file while the store overwrites it, and may see a mixture of two records.</summary>
+    private const int ReadAttempts = 5;
+
+    private readonly SafeFileHandle _file;
+    private readonly long _storeId;
+
+    /// <summary>Opens an existing file for updates.</summary>
+    internal ControlFile(string path, long storeId)
+    {
+        _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        _storeId = storeId;
+    }
+
+    /// <summary>Atomically creates the file of a new store.</summary>
+    internal static void Create(string path, long storeId)
+    {
+        Span<byte> bytes = stackalloc byte[FileSize];
+        Encode(new ControlRecord(storeId, Position: 0), bytes);
+        string temporary = $"{path}.tmp";
+        File.Delete(temporary);
+        using (FileStream file = PrivateFiles.Create(temporary))
+        {
+            file.Write(bytes);
+        }
+
+        PrivateFiles.Publish(temporary, path);
+    }
+
+    /// <summary>Reads the file. The store may be running.</summary>
+    /// <exception cref="StoreDamagedException">The file is missing or corrupt.</exception>
+    internal static ControlRecord Read(string path)
+    {
+        if (!File.Exists(path))
+        {
+            throw new StoreDamagedException(path, "is missing");
+        }
+
+        using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        Span<byte> bytes = stackalloc byte[FileSize + 1];
+        for (int attempt = 0; attempt < ReadAttempts; attempt++)
+        {
+            int length = RandomAccess.Read(file, bytes, fileOffset: 0);
+            if (
+                length == FileSize
+                && XxHash3.HashToUInt64(bytes[..ContentSize]) == BinaryPrimitives.ReadUInt64BigEndian(bytes[ContentSize..])
+            )
+            {
+                return new ControlRecord(
+                    BinaryPrimitives.ReadInt64BigEndian(bytes),
+                    BinaryPrimitives.ReadInt64BigEndian(bytes[sizeof(long)..])
+                );
+            }
+        }
+
+        throw new StoreDamagedException(path, "is damaged: its length or its checksum is wrong");
+    }
+
+    /// <summary>Records a position that is already durable in the database.</summary>
+    internal void Write(long position)
+    {
+        Span<byte> bytes = stackalloc byte[FileSize];
+        Encode(new ControlRecord(_storeId, position), bytes);
+        RandomAccess.Write(_file, bytes, fileOffset: 0);
+    }
+
+    /// <summary>Makes the last recorded position survive a power failure.</summary>
+    internal void Flush() => RandomAccess.FlushToDisk(_file);
+
+    public void Dispose() => _file.Dispose();
+
+    private static void Encode(ControlRecord record, Span<byte> bytes)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(bytes, record.StoreId);
+        BinaryPrimitives.WriteInt64BigEndian(bytes[sizeof(long)..], record.Position);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[ContentSize..], XxHash3.HashToUInt64(bytes[..ContentSize]));
+    }
+}

@@ -1,0 +1,65 @@
+namespace LockService.EmbeddedStore.Storage;
+
+/// <summary>
+/// A placeholder file that occupies disk space and is deleted when the disk fills up. Without it a full disk would be permanent, because
+/// deleting data also requires a write.
+/// </summary>
+internal sealed class DiskReserve(DataDirectory directory)
+{
+    /// <summary>Twice the size of SQLite's write-ahead log: enough to checkpoint a full log and to keep working afterwards.</summary>
+    internal const long Size = 8 << 20;
+
+    /// <summary>The disk counts as full when less than this is free.</summary>
+    private const long MinFreeBytes = 1 << 20;
+
+    private readonly DriveInfo? _drive = FindDrive(directory.Root);
+
+    /// <summary>The free space on the disk in bytes, or null if the file system does not report it.</summary>
+    internal long? DiskFreeBytes => _drive is { TotalSize: > 0 } drive ? drive.AvailableFreeSpace : null;
+
+    /// <summary>Creates the file if it is missing.</summary>
+    /// <returns>False if the disk is full.</returns>
+    internal bool TryHold()
+    {
+        if (new FileInfo(directory.Reserve) is { Exists: true, Length: Size })
+        {
+            return DiskFreeBytes is null or >= MinFreeBytes;
+        }
+
+        // The larger margin keeps the state from flapping between full and not full.
+        if (DiskFreeBytes < Size + (2 * MinFreeBytes))
+        {
+            return false;
+        }
+
+        try
+        {
+            Release();
+            using FileStream file = PrivateFiles.Create(directory.Reserve, preallocationSize: Size);
+
+            // Windows frees space that is preallocated beyond the end of a file when the file is closed.
+            file.SetLength(Size);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Deletes the file, if it exists.</summary>
+    internal void Release() => File.Delete(directory.Reserve);
+
+    private static DriveInfo? FindDrive(string path)
+    {
+        try
+        {
+            return new DriveInfo(Path.GetFullPath(path));
+        }
+        catch (ArgumentException)
+        {
+            // A Windows network share has no drive letter. A full disk is then noticed only when a write fails.
+            return null;
+        }
+    }
+}

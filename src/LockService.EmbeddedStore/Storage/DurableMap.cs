@@ -1,0 +1,217 @@
+namespace LockService.EmbeddedStore.Storage;
+
+/// <summary>
+/// A map from 64-bit keys to byte strings that survives process crashes and power failures, and detects damage to its files.
+/// </summary>
+/// <remarks>
+/// <para>
+/// <b>Writes.</b> A commit appends its batch to the <see cref="Journal"/> with one disk flush. When the journal has grown enough, a
+/// compaction moves the latest value of each key to the <see cref="RecordTable"/>. Most values are deleted again before that, so this is
+/// cheaper than writing a row for each value in each commit.
+/// </para>
+/// <para>
+/// <b>Full disk.</b> The map deletes its <see cref="DiskReserve"/>, moves part of that space into its own files, and sets
+/// <see cref="IsFull"/>. It keeps accepting commits while they fit. The caller must stop the data from growing.
+/// </para>
+/// <para><b>Threading.</b> Not thread-safe. A lock file keeps other processes out of the directory.</para>
+/// <para><b>Invariants.</b></para>
+/// <list type="number">
+/// <item>A batch is stored completely or not at all, and is durable when <see cref="Commit"/> returns.</item>
+/// <item>The position in the <see cref="ControlFile"/> is never ahead of the durable position of the database.</item>
+/// <item>Nothing is committed before <see cref="Load"/> has verified the stored data.</item>
+/// </list>
+/// </remarks>
+internal sealed class DurableMap : IDisposable
+{
+    /// <summary>How much of the released reserve is moved into each of the database file and the write-ahead log.</summary>
+    private const long PreallocatedBytes = 3 << 20;
+
+    private readonly IDisposable _lock;
+    private readonly ControlFile _control;
+    private readonly MapDatabase _database;
+    private readonly DiskReserve _reserve;
+    private long _maxBytes = long.MaxValue;
+    private bool _isLoaded;
+    private bool _isReserveReleased;
+
+    private DurableMap(IDisposable directoryLock, ControlFile control, MapDatabase database, DiskReserve reserve)
+    {
+        _lock = directoryLock;
+        _control = control;
+        _database = database;
+        _reserve = reserve;
+    }
+
+    /// <summary>Whether the map must not grow, because the disk is full or the database has reached its size limit.</summary>
+    internal bool IsFull { get; private set; }
+
+    /// <summary>Opens the map in a directory, creating both if necessary. Call <see cref="Load"/> next.</summary>
+    /// <exception cref="StoreDamagedException">A file is missing, corrupt, out of date, or belongs to another store.</exception>
+    /// <exception cref="InvalidDataException">The database has another format version.</exception>
+    /// <exception cref="IOException">Another process has the map open, or the disk failed.</exception>
+    internal static DurableMap Open(DataDirectory directory)
+    {
+        IDisposable directoryLock = directory.Lock();
+        MapDatabase? database = null;
+        try
+        {
+            ControlRecord record = directory.ReadOrCreateControlFile();
+            database = new MapDatabase(directory, record);
+            var control = new ControlFile(directory.Control, record.StoreId);
+            return new DurableMap(directoryLock, control, database, new DiskReserve(directory));
+        }
+        catch
+        {
+            database?.Dispose();
+            directoryLock.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="MapDatabase.Load"/>
+    internal void Load(RecordVisitor visitor)
+    {
+        ReadAhead.Run(_database.Load, visitor);
+        _isLoaded = true;
+
+        // A killed process may have written a commit without flushing it. The visitor has now seen that commit, so it must be made durable.
+        // A checkpoint flushes the log first, even if it then fails for lack of space.
+        _database.TryCheckpoint();
+        UpdateIsFull();
+    }
+
+    /// <summary>Sets the amount of data in the database file beyond which the map counts as full. By default there is no limit.</summary>
+    internal void LimitSize(long maxBytes)
+    {
+        _maxBytes = maxBytes;
+        UpdateIsFull();
+    }
+
+    /// <summary>Stores a batch atomically, and returns when it is durable.</summary>
+    /// <param name="batch">
+    /// Records in the format of <see cref="JournalIndex"/>. If a key occurs several times, its last record wins.
+    /// </param>
+    /// <exception cref="StoreFullException">The batch was not stored, because even the reserve is used up.</exception>
+    /// <exception cref="IOException">The disk failed. The batch may or may not be stored; reopen the map to find out.</exception>
+    internal void Commit(ReadOnlySpan<byte> batch)
+    {
+        if (!_isLoaded)
+        {
+            throw new InvalidOperationException("The map must be loaded before the first commit.");
+        }
+
+        JournalIndex.Validate(batch);
+        try
+        {
+            _database.Append(batch);
+        }
+        catch (StoreFullException)
+        {
+            ReleaseReserve();
+            IsFull = true;
+            _database.Append(batch);
+        }
+
+        _control.Write(_database.Position);
+        if (_database.NeedsCompaction)
+        {
+            Compact();
+            UpdateIsFull();
+        }
+    }
+
+    /// <summary>Ensures that losing any commit made so far is detected, even if a power failure follows. Costs one disk flush.</summary>
+    internal void FlushControlFile() => _control.Flush();
+
+    /// <summary>Updates <see cref="IsFull"/>. Call it periodically, because other programs also use and free disk space.</summary>
+    internal void CheckSpace()
+    {
+        if (IsFull)
+        {
+            // Deleted values free their pages only in a compaction.
+            Compact();
+        }
+
+        UpdateIsFull();
+    }
+
+    /// <summary>Closes the files and unlocks the directory. May be called more than once.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            if (_isLoaded)
+            {
+                _isLoaded = false;
+                _control.Flush();
+                _database.TryCheckpoint();
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // All commits are already durable. The next start recovers them as it does after a crash.
+        }
+        finally
+        {
+            _database.Dispose();
+            _control.Dispose();
+            _lock.Dispose();
+        }
+    }
+
+    private void Compact()
+    {
+        try
+        {
+            _database.Compact();
+        }
+        catch (StoreFullException)
+        {
+            // The journal keeps the batches until a later compaction succeeds.
+            ReleaseReserve();
+        }
+    }
+
+    private void UpdateIsFull()
+    {
+        bool isDiskFull = !_reserve.TryHold();
+        if (!isDiskFull)
+        {
+            _isReserveReleased = false;
+        }
+        else if (!_isReserveReleased)
+        {
+            ReleaseReserve();
+        }
+
+        // After enough deletions the map can grow into its own free pages, even though the disk is still full.
+        (long used, long free) = _database.MeasureSpace();
+        IsFull = used > _maxBytes || (isDiskFull && free < 2 * PreallocatedBytes);
+    }
+
+    /// <summary>
+    /// Frees the reserve and empties the write-ahead log. The program that filled the disk may soon take the freed space too, so the
+    /// first call also moves some of it into the database's own files.
+    /// </summary>
+    private void ReleaseReserve()
+    {
+        _reserve.Release();
+        bool wasReleased = _isReserveReleased;
+        _isReserveReleased = true;
+        if (!_database.TryCheckpoint() || wasReleased)
+        {
+            return;
+        }
+
+        // Both files may grow by this amount. It must fit: a log that cannot be checkpointed can never be reused.
+        long bytes = Math.Min(PreallocatedBytes, (_reserve.DiskFreeBytes ?? 0) * 2 / 5);
+        try
+        {
+            _database.Preallocate(bytes);
+        }
+        catch (StoreFullException)
+        {
+            // Another program took the space first. Commits continue in the space that the files already have.
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using LockService.EmbeddedStore.Tree;
+
+namespace LockService.EmbeddedStore.Storage;
+
+/// <summary>Decides whether the tree may grow, given the memory limit and the state of the disk.</summary>
+/// <remarks>
+/// A full store rejects every write that enlarges the tree, with one exception. The service must create a few znodes in order to start, and
+/// even a release or a deletion creates some. In-process clients may therefore exceed the limit by <see cref="Headroom"/>. The service
+/// reads <see cref="DiskHeadroom"/> and rejects new data itself, so that the headroom remains available for such work.
+/// </remarks>
+/// <param name="tree">The tree, already loaded.</param>
+/// <param name="maxBytes">See <see cref="EmbeddedStoreOptions.MaxBytes"/>.</param>
+internal sealed class SpaceQuota(DataTree tree, long maxBytes)
+{
+    /// <summary>In the unit of <see cref="DataTree.Bytes"/>. Well below the disk space that <see cref="DurableMap"/> sets aside.</summary>
+    internal const long Headroom = 1 << 20;
+
+    /// <summary>The loaded tree can exceed the limit, after the limit was lowered or a larger backup was restored.</summary>
+    private readonly long _inProcessMaxBytes = Math.Max(maxBytes, tree.Bytes) + Headroom;
+
+    /// <summary>The size of the tree when the disk became full, or null if the disk is not full.</summary>
+    private long? _bytesWhenDiskFilled;
+
+    /// <summary>The bytes that in-process clients may still add while the disk is full, or null if the disk is not full.</summary>
+    internal long? DiskHeadroom => _bytesWhenDiskFilled + Headroom - tree.Bytes;
+
+    internal void Update(bool isDiskFull) => _bytesWhenDiskFilled = isDiskFull ? _bytesWhenDiskFilled ?? tree.Bytes : null;
+
+    /// <summary>
+    /// Whether a client may change the size of the tree by this many bytes. Zero and negative amounts are always allowed.
+    /// </summary>
+    internal bool Allows(long addedBytes, bool isInProcess)
+    {
+        if (addedBytes <= 0)
+        {
+            return true;
+        }
+
+        if (isInProcess)
+        {
+            return tree.Bytes + addedBytes <= _inProcessMaxBytes && addedBytes <= (DiskHeadroom ?? long.MaxValue);
+        }
+
+        return tree.Bytes + addedBytes <= maxBytes && DiskHeadroom is null;
+    }
+}

@@ -1,0 +1,329 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+
+namespace LockService.Recipes.Barriers;
+
+/// <summary>
+/// Cyclic barriers. Participants wait until the required number has arrived; then all pass together and the next generation starts. A
+/// generation lets all of its participants pass or none, even if one leaves just as the last one arrives.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/barriers/&lt;name&gt;                    persistent; data = the current generation (BarrierDocument)
+/// &lt;root&gt;/places/&lt;id&gt;                        ephemeral; exists while the instance that serves a request is alive
+/// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;generation&gt;   persistent; the end record of a generation
+/// </code>
+/// <list type="number">
+/// <item>A request adds itself to the document with a version check, and so learns the id of its generation.</item>
+/// <item>The last arrival starts the next generation. The same transaction creates the end record, which lists all participants, and the
+/// idempotency records of their requests.</item>
+/// <item>The other requests watch for that end record. It is retained like an idempotency record, so a slow instance finds it even after
+/// later generations have ended.</item>
+/// <item>A request that times out or is cancelled removes itself. Every arrival also removes the requests of dead instances.</item>
+/// </list>
+/// <para>Requests keep waiting through a connection loss, and arrive again after a session expiry. It is not guaranteed that all
+/// participants are notified at the same moment, or that each is still alive when the others pass.</para>
+/// <para>Source: the entry phase of ZooKeeper's double barrier recipe, with the generations of Java's <c>CyclicBarrier</c>.</para>
+/// </remarks>
+public sealed class BarrierRecipe
+{
+    /// <summary>The maximum number of participants in a generation.</summary>
+    public const int MaxParties = 1_000;
+
+    /// <summary>The maximum size of one participant's data, in bytes of UTF-8 JSON.</summary>
+    public const int MaxDataBytes = 4 * 1024;
+
+    /// <summary>The maximum size in bytes of the data of all participants in a generation.</summary>
+    public const int MaxDataBytesTogether = 128 * 1024;
+
+    private readonly BarrierArrivalFactory _arrivals;
+    private readonly BarrierStore _barriers;
+    private readonly GenerationOutcomes _outcomes;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CommitPipelines _pipelines;
+    private readonly InstanceLiveness _liveness;
+    private readonly InstanceLifetime _lifetime;
+    private readonly CoordinationOptions _options;
+    private readonly FeedRegistry<BarrierEvent> _feeds;
+
+    internal BarrierRecipe(
+        BarrierArrivalFactory arrivals,
+        BarrierStore barriers,
+        GenerationOutcomes outcomes,
+        IdempotentRequests idempotency,
+        CommitPipelines pipelines,
+        InstanceLiveness liveness,
+        Sweeps sweeps,
+        InstanceLifetime lifetime,
+        CoordinationOptions options,
+        FeedRegistry<BarrierEvent> feeds
+    )
+    {
+        _arrivals = arrivals;
+        _barriers = barriers;
+        _outcomes = outcomes;
+        _idempotency = idempotency;
+        _pipelines = pipelines;
+        _liveness = liveness;
+        _lifetime = lifetime;
+        _options = options;
+        _feeds = feeds;
+        sweeps.Add("the barriers", SweepAsync);
+    }
+
+    /// <summary>Limits the number of requests that wait at barriers on this instance.</summary>
+    internal WaiterLimit Seats => _barriers.Seats;
+
+    /// <summary>
+    /// Arrives at a barrier and waits until all participants are present. Several requests with the same participant name count once, and
+    /// the participant is present as long as any of them waits.
+    /// </summary>
+    /// <param name="name">The barrier; see <see cref="ResourceName"/>.</param>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Leaves the barrier.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">
+    /// The barrier may have opened with this request. A retry with the same idempotency key returns the outcome.
+    /// </exception>
+    /// <exception cref="TooManyWaitersException">This instance or this barrier has reached its limit of waiters.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <exception cref="NameTakenException">Another principal is waiting with this participant name. Nothing was changed.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<ArriveResult> ArriveAsync(string name, ArriveOptions options, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        return _idempotency.RunAsync<ArriveResult>(
+            options.Key,
+            async (record, deadline) =>
+            {
+                using WaiterLimit.Reservation seat = _lifetime.Draining.IsCancellationRequested
+                    ? throw new DrainingException()
+                    : _barriers.Seats.Reserve(1);
+                return await _arrivals.Create(name, options, record).RunAsync(deadline, cancellationToken);
+            },
+            async (outcome, deadline) =>
+                await _outcomes.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline) is { } ending
+                    ? (new ArriveResult.Through(BarrierGeneration.Of(name, ending)), true)
+                    : throw new EffectUnknownException("The request passed the barrier, but the record of its generation has expired.")
+        );
+    }
+
+    /// <summary>Breaks the barrier: all waiting requests fail as incomplete, and the next generation starts. Cannot be cancelled.</summary>
+    /// <param name="name">The barrier.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">The write may or may not have been applied.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task BreakAsync(string name, KeyedRequest? key) =>
+        _barriers.Documents.ReplacingUnreadableAsync(name, () => EndAsync(name, key, seen => seen with { IsBroken = true }));
+
+    /// <summary>
+    /// Opens the barrier for the waiting participants although others are missing, and starts the next generation. Cannot be cancelled.
+    /// </summary>
+    /// <param name="name">The barrier.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <inheritdoc cref="BreakAsync" path="/exception"/>
+    public Task OpenAsync(string name, KeyedRequest? key) => EndAsync(name, key, seen => seen with { Parties = seen.Participants.Count });
+
+    private Task<bool> EndAsync(string name, KeyedRequest? key, Func<BarrierDocument, BarrierDocument> end)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return _idempotency.RunAsync(
+            key,
+            async (record, deadline) =>
+            {
+                await _outcomes.PrepareAsync(name, deadline);
+                BarrierDocument? before = (await _barriers.Documents.GetAsync(name, CancellationToken.None)).Content;
+                HashSet<string> gone = GoneOf(before, await _liveness.ListAliveAsync(deadline));
+                var change = new DocumentChange<BarrierDocument?, BarrierStep>(End, endsWrite: false, deadline, record);
+                await _barriers.Documents.ChangeAsync(name, change, CancellationToken.None);
+                return true;
+
+                // Write the idempotency record even if the barrier is empty, so that a retry does not end a later generation.
+                Decision<BarrierDocument?, BarrierStep> End(DocumentNode<BarrierDocument?> document) =>
+                    document.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
+                        ? new(true, seen.Next(), new BarrierStep(seen.Id))
+                        {
+                            EndsWrite = true,
+                            ExtraOperations = unit => _outcomes.AddTo(unit, name, end(seen)),
+                        }
+                        : new(record is not null, document.Content, default);
+            },
+            _ => true
+        );
+    }
+
+    /// <summary>Reads the waiting participants. The read is linearizable.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<BarrierState> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        BarrierDocument? document = (await _barriers.Documents.GetAsync(name, cancellationToken)).Content;
+        if (document is null)
+        {
+            return new BarrierState(name, null, null, []);
+        }
+
+        Deadline deadline = _pipelines.NewDeadline();
+        GenerationEnd? last =
+            document.Generation == 0
+                ? null
+                : await _outcomes.FindAsync(name, BarrierDocument.IdOf(document.Incarnation, document.Generation - 1), deadline);
+        return BarrierState.Of(name, await _barriers.WithoutGoneAsync(document, deadline), last?.Zxid);
+    }
+
+    /// <summary>Lists the barriers that have waiting participants, sorted by name.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>Their states, without the number of the last generation.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<BarrierState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        var page = await _barriers.Documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken);
+        IReadOnlySet<string> places = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
+        IEnumerable<BarrierState> states =
+            from item in page.Items
+            let present = item.Document.Content!.Without(caller => !places.Contains(caller.Place))
+            where !present.IsEmpty
+            select BarrierState.Of(item.Name, present, null);
+        return new Page<BarrierState>([.. states], page.Next) { Unreadable = page.Unreadable };
+    }
+
+    /// <summary>Subscribes to the events of a barrier. Dispose the subscription to stop.</summary>
+    /// <param name="name">The barrier.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<BarrierEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        string path = $"{_options.Root}/{BarrierKind.Instance.Name}/{ResourceName.ToNode(name)}";
+        return new Subscription<BarrierEvent>(
+            await _feeds.ListenAsync(path, () => new BarrierFeed(_outcomes, name, path), cancellationToken),
+            async token => new BarrierEvent(BarrierEventType.Resync, name) { State = await GetAsync(name, token) },
+            lastEventId
+        );
+    }
+
+    /// <summary>Removes the requests of dead instances from barriers that have no new arrivals, and deletes idle barriers.</summary>
+    internal async Task SweepAsync(CancellationToken cancellationToken)
+    {
+        for (string? after = ""; after is not null; )
+        {
+            (var items, after) = await _barriers.Documents.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellationToken);
+            IReadOnlySet<string> places = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
+            foreach ((string name, DocumentNode<BarrierDocument?> document) in items)
+            {
+                HashSet<string> gone = GoneOf(document.Content, places);
+                if (gone.Count > 0)
+                {
+                    var change = new DocumentChange<BarrierDocument?, BarrierStep>(
+                        seen => new(true, seen.Content?.Without(caller => gone.Contains(caller.Place)), default),
+                        endsWrite: false,
+                        _pipelines.NewDeadline(),
+                        null
+                    );
+                    await _barriers.Documents.ChangeAsync(name, change, cancellationToken);
+                }
+            }
+        }
+
+        await _barriers.Documents.SweepAsync(cancellationToken);
+    }
+
+    /// <summary>Returns the instance znodes that the document refers to but that no longer exist.</summary>
+    /// <param name="document">
+    /// The barrier, which must have been read before the listing. Otherwise a new instance could be mistaken for a dead one.
+    /// </param>
+    /// <param name="places">The listing of the instance znodes that exist.</param>
+    private static HashSet<string> GoneOf(BarrierDocument? document, IReadOnlySet<string> places) =>
+        [.. (document?.Callers ?? []).Select(caller => caller.Place).Where(place => !places.Contains(place))];
+}
+
+/// <summary>The parameters of an arrive request.</summary>
+public sealed record ArriveOptions
+{
+    /// <summary>The participant's name; see <see cref="ResourceName"/>.</summary>
+    public required string Participant { get; init; }
+
+    /// <summary>The caller's authenticated identity. Null, the default, if authentication is off.</summary>
+    public string? Principal { get; init; }
+
+    /// <summary>
+    /// Returns whether the caller may use a participant name that the given principal (null if unknown) is already using. By default it
+    /// may.
+    /// </summary>
+    public Func<string?, bool> MayReplace { get; init; } = _ => true;
+
+    /// <summary>
+    /// The number of participants that opens the barrier. Range 1 to <see cref="BarrierRecipe.MaxParties"/>; all participants of a
+    /// generation must agree on it.
+    /// </summary>
+    public required int Parties { get; init; }
+
+    /// <summary>JSON data to share with the other participants. Default <c>null</c>; at most <see cref="MaxDataBytesFor"/> bytes.</summary>
+    public ReadOnlyMemory<byte> Data { get; init; } = "null"u8.ToArray();
+
+    /// <summary>How long to wait for the others. Default 1 min, range 0 to 10 min.</summary>
+    public TimeSpan Wait { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The idempotency key. Default none. With a key, a retry returns the generation in which the first attempt passed. Without one, it
+    /// joins the next generation.
+    /// </summary>
+    public KeyedRequest? Key { get; init; }
+
+    /// <summary>The maximum size of one participant's data, in bytes, at a barrier with this number of parties.</summary>
+    public static int MaxDataBytesFor(int parties) => Math.Min(BarrierRecipe.MaxDataBytes, BarrierRecipe.MaxDataBytesTogether / parties);
+
+    internal void ThrowIfInvalid()
+    {
+        ResourceName.ThrowIfInvalid(Participant);
+        ArgumentOutOfRangeException.ThrowIfLessThan(Parties, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Parties, BarrierRecipe.MaxParties);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Data.Length, MaxDataBytesFor(Parties));
+        ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Wait, TimeSpan.FromMinutes(10));
+    }
+}
+
+/// <summary>The result of an arrive request: <see cref="Through"/>, <see cref="Incomplete"/> or <see cref="OtherParties"/>.</summary>
+public abstract record ArriveResult
+{
+    private ArriveResult() { }
+
+    /// <summary>The barrier opened.</summary>
+    /// <param name="Generation">The participants that passed together.</param>
+    public sealed record Through(BarrierGeneration Generation) : ArriveResult;
+
+    /// <summary>The wait timed out or the barrier was broken. The request has left the barrier.</summary>
+    /// <param name="Arrived">The participants that were present, including the caller.</param>
+    /// <param name="Parties">The required number of participants.</param>
+    public sealed record Incomplete(IReadOnlyList<string> Arrived, int Parties) : ArriveResult;
+
+    /// <summary>The waiting participants expect a different number of parties. Nothing was changed.</summary>
+    /// <param name="Parties">The number that they expect.</param>
+    public sealed record OtherParties(int Parties) : ArriveResult;
+
+    /// <summary>An earlier attempt has already passed. The result is in its idempotency record.</summary>
+    internal sealed record Recorded : ArriveResult;
+}

@@ -1,0 +1,234 @@
+using System.Security.Cryptography;
+using System.Text;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Barriers;
+
+/// <summary>
+/// Writes, reads and watches the end records of barrier generations. The transaction that ends a generation creates its record, named after
+/// the generation's id. A request that reads late therefore finds the outcome of its own generation, not of a later one.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;generation id&gt;   persistent; retained as long as idempotency records
+/// </code>
+/// <para>Thread-safe. All requests on this instance that wait for the same generation share one watch.</para>
+/// </remarks>
+internal sealed class GenerationOutcomes(
+    IdempotentRequests idempotency,
+    StoreReader store,
+    BatchedReads reads,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    /// <summary>A safety net: if a watch event is ever missed, the record is read again after this time.</summary>
+    private static readonly TimeSpan s_lookAgain = TimeSpan.FromSeconds(30);
+
+    /// <summary>The pause after a failed attempt to set the watch.</summary>
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
+
+    private readonly string _records = IdempotentRequests.PathOf(options.Root);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(ZooKeeperClient Client, string Path), Watching> _watched = [];
+
+    /// <summary>Creates the parent znode of the barrier's end records. Must be called before a generation can end.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal Task PrepareAsync(string barrier, Deadline deadline) => idempotency.EnsureShardAsync(ShardOf(barrier), deadline);
+
+    /// <summary>
+    /// Adds a generation's end record, and the idempotency records of its requests, to the write that starts the next generation.
+    /// </summary>
+    /// <param name="unit">The write.</param>
+    /// <param name="barrier">The barrier.</param>
+    /// <param name="ended">The generation that is opened or broken.</param>
+    /// <param name="last">
+    /// The id of the last arrival, which writes its own idempotency record; null if the generation is ended by force.
+    /// </param>
+    internal void AddTo(AtomicWrite unit, string barrier, BarrierDocument ended, string? last = null)
+    {
+        BarrierDocument told = ended with
+        {
+            Participants =
+            [
+                .. ended.Participants.Select(one =>
+                    one with
+                    {
+                        Callers = [.. one.Callers.Select(caller => new BarrierWaiter(caller.Id, ""))],
+                    }
+                ),
+            ],
+        };
+        byte[] data = told.ToBytes();
+        if (data.Length > RecordTotals.SmallRecordBytes)
+        {
+            unit.Add(RecordFormat.LargeZnodeNotice(ShardOf(barrier)));
+        }
+
+        // Breaking or opening a barrier only moves data that is already stored. The last arrival brings its own.
+        using (unit.ChargeAs(last is null ? QuotaClass.Exempt : QuotaClass.Existing))
+        {
+            unit.Create(PathOf(barrier, ended.Id), data, CreateMode.Persistent);
+        }
+
+        if (!ended.IsBroken)
+        {
+            byte[] outcome = new BarrierStep(ended.Id).ToBytes();
+            foreach (
+                BarrierWaiter caller in ended
+                    .Callers.Where(caller => caller.Record is not null && caller.Id != last)
+                    .DistinctBy(caller => caller.Record!.Name)
+            )
+            {
+                caller.Record!.AddTo(unit, options.Root, outcome);
+            }
+        }
+    }
+
+    /// <summary>Reads the end record of a generation. The read is linearizable.</summary>
+    /// <returns>Null if the generation has not ended, or its record has expired.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal Task<GenerationEnd?> FindAsync(string barrier, string id, Deadline deadline) =>
+        store.ReadAsync(
+            async (client, token) => GenerationEnd.Of((await reads.GetDataAsync(client, [PathOf(barrier, id)], latest: true, token))[0]),
+            deadline
+        );
+
+    /// <summary>Reads several end records without a sync, so the session must already have seen the generations end.</summary>
+    internal async Task<GenerationEnd?[]> FindAsync(
+        ZooKeeperClient client,
+        string barrier,
+        IEnumerable<string> ids,
+        CancellationToken cancellationToken
+    ) =>
+        [
+            .. (await reads.GetDataAsync(client, [.. ids.Select(id => PathOf(barrier, id))], latest: false, cancellationToken)).Select(
+                GenerationEnd.Of
+            ),
+        ];
+
+    /// <summary>Waits until a generation has ended.</summary>
+    /// <returns>Null if the session ended first.</returns>
+    /// <exception cref="OperationCanceledException">The caller has stopped waiting.</exception>
+    internal async Task<GenerationEnd?> WhenEndedAsync(
+        ZooKeeperClient client,
+        string barrier,
+        string id,
+        CancellationToken cancellationToken
+    )
+    {
+        (ZooKeeperClient, string Path) key = (client, PathOf(barrier, id));
+        Watching? watching;
+        bool isFirst = false;
+        lock (_gate)
+        {
+            if (!_watched.TryGetValue(key, out watching))
+            {
+                isFirst = true;
+                _watched.Add(key, watching = new Watching());
+            }
+
+            watching.Callers++;
+        }
+
+        if (isFirst)
+        {
+            _ = FollowAsync(client, key.Path, watching);
+        }
+
+        try
+        {
+            return await watching.Ended.Task.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            Leave(key, watching);
+        }
+    }
+
+    private void Leave((ZooKeeperClient, string) key, Watching watching)
+    {
+        lock (_gate)
+        {
+            if (--watching.Callers > 0)
+            {
+                return;
+            }
+
+            _watched.Remove(key);
+        }
+
+        watching.Left.SetResult();
+    }
+
+    private async Task FollowAsync(ZooKeeperClient client, string path, Watching watching)
+    {
+        while (!watching.Left.Task.IsCompleted && !watching.Ended.Task.IsCompleted)
+        {
+            try
+            {
+                Watched<Stat?> seen = await client.WatchExistsAsync(path);
+                if (seen.Value is null)
+                {
+                    Task change = Task.WhenAny(seen.Watch.Changed, watching.Left.Task);
+                    await change.WaitAsync(s_lookAgain, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+
+                if (
+                    (seen.Value is not null || seen.Watch.Changed.IsCompleted)
+                    && GenerationEnd.Of(await client.GetDataAsync(path)) is { } ending
+                )
+                {
+                    watching.Ended.TrySetResult(ending);
+                }
+
+                await seen.Watch.RemoveAsync();
+                if (seen.Value is not null && !watching.Ended.Task.IsCompleted)
+                {
+                    // The znode exists but is unreadable, so no watch event will end the next wait.
+                    await Task.Delay(s_pause, clock);
+                }
+            }
+            catch (SessionEndedException)
+            {
+                watching.Ended.TrySetResult(null);
+            }
+            catch (ZooKeeperException)
+            {
+                // The client is reconnecting, or the server is busy.
+                await Task.Delay(s_pause, clock);
+            }
+        }
+    }
+
+    private string PathOf(string barrier, string id) => $"{ShardOf(barrier)}/{id}";
+
+    /// <summary>All end records of a barrier are in one shard, so only that shard has to be created.</summary>
+    private string ShardOf(string barrier) => $"{_records}/{KeyedRequest.ShardOf(SHA256.HashData(Encoding.UTF8.GetBytes(barrier)))}";
+
+    /// <summary>The shared watch of all local requests that wait for one generation.</summary>
+    private sealed class Watching
+    {
+        internal int Callers { get; set; }
+
+        internal TaskCompletionSource<GenerationEnd?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the last caller has left.</summary>
+        internal TaskCompletionSource Left { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
+
+/// <summary>The end record of a generation.</summary>
+/// <param name="BarrierDocument">The generation as it was opened or broken.</param>
+/// <param name="Zxid">The zxid of the transaction that ended the generation.</param>
+internal sealed record GenerationEnd(BarrierDocument BarrierDocument, long Zxid)
+{
+    internal static GenerationEnd? Of(NodeData? node) =>
+        node is not null && BarrierDocument.Parse(node.Data) is { } document ? new GenerationEnd(document, node.Stat.CreatedZxid) : null;
+}

@@ -1,0 +1,117 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Configuration.Storage;
+
+/// <summary>
+/// Stores and caches the bodies of configuration keys. Bodies are immutable, so concurrent readers share one read and one copy.
+/// Thread-safe.
+/// </summary>
+/// <remarks><code>&lt;root&gt;/bodies/&lt;random&gt;   persistent; data = the body</code><paramref name="maxBytes"/> bounds the cache.</remarks>
+internal sealed class ConfigBodies(StoreReader store, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
+{
+    /// <summary>
+    /// The estimated bytes of a cache entry apart from its body. Without it, the cache could hold millions of tiny bodies.
+    /// </summary>
+    private const int Overhead = 500;
+
+    private readonly string _path = $"{options.Root}/bodies";
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, LinkedListNode<KnownBody>> _known = [];
+
+    /// <summary>The cache entries in eviction order, oldest first.</summary>
+    private readonly LinkedList<KnownBody> _order = new();
+    private long _bytes;
+
+    /// <summary>Generates a unique name for a body.</summary>
+    internal static string NewName() => RandomSource.Hex(32);
+
+    /// <summary>Creates the parent znode of all bodies if it is missing.</summary>
+    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
+        NodeTree.EnsureAsync(client, _path, default, cancellationToken);
+
+    internal void AddCreation(AtomicWrite write, string name, ReadOnlyMemory<byte> body) =>
+        write.Create(PathOf(name), body, CreateMode.Persistent);
+
+    internal void AddDeletion(AtomicWrite write, string name) => write.Delete(PathOf(name), -1);
+
+    internal string PathOf(string name) => $"{_path}/{name}";
+
+    /// <summary>Reads a body. For a body in pieces, returns the list of their encodings.</summary>
+    /// <returns>Null if it has been removed.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    internal Task<ReadOnlyMemory<byte>?> ReadAsync(StoredVersion version, CancellationToken cancellationToken) =>
+        ReadAsync(version.Body, version.PiecesBytes is null ? version.Size : 0, ReadAsync, cancellationToken);
+
+    /// <summary>Reads other immutable data, such as a piece, through the same cache.</summary>
+    /// <param name="name">A unique cache key.</param>
+    /// <param name="bytes">The approximate size of the data.</param>
+    /// <param name="read">Reads the data on a cache miss; returns null if it has been deleted.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <inheritdoc cref="ReadAsync(StoredVersion, CancellationToken)"/>
+    internal async Task<ReadOnlyMemory<byte>?> ReadAsync(
+        string name,
+        int bytes,
+        Func<string, Task<ReadOnlyMemory<byte>?>> read,
+        CancellationToken cancellationToken
+    )
+    {
+        LinkedListNode<KnownBody> known = Find(name, bytes, read);
+        if (await known.Value.Reading.Value.WaitAsync(cancellationToken) is { } body)
+        {
+            return body;
+        }
+
+        Forget(known);
+        return null;
+    }
+
+    private LinkedListNode<KnownBody> Find(string name, int bytes, Func<string, Task<ReadOnlyMemory<byte>?>> read)
+    {
+        lock (_gate)
+        {
+            if (_known.TryGetValue(name, out LinkedListNode<KnownBody>? known))
+            {
+                if (known.Value.Reading is not { IsValueCreated: true, Value.IsFaulted: true })
+                {
+                    return known;
+                }
+
+                // Failed reads are not cached.
+                Forget(known);
+            }
+
+            known = _order.AddLast(new KnownBody(name, bytes + Overhead, new(() => read(name).MayBeAbandoned())));
+            _known.Add(name, known);
+            _bytes += known.Value.Bytes;
+            while (_bytes > maxBytes && _order.First != known)
+            {
+                Forget(_order.First!);
+            }
+
+            return known;
+        }
+    }
+
+    private void Forget(LinkedListNode<KnownBody> known)
+    {
+        lock (_gate)
+        {
+            // A concurrent reader may already have removed the entry.
+            if (known.List is not null)
+            {
+                _order.Remove(known);
+                _known.Remove(known.Value.Name);
+                _bytes -= known.Value.Bytes;
+            }
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>?> ReadAsync(string name) =>
+        (await store.ReadAsync((client, token) => StoreReader.GetLatestAsync(client, PathOf(name), token), CancellationToken.None))?.Data;
+
+    private sealed record KnownBody(string Name, long Bytes, Lazy<Task<ReadOnlyMemory<byte>?>> Reading);
+}

@@ -1,0 +1,142 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Store.Commit;
+
+namespace LockService.Recipes.Configuration.Storage;
+
+/// <summary>The document format of a configuration key: its version history. The bodies are stored in separate, immutable znodes.</summary>
+internal static class ConfigKind
+{
+    internal static DocumentKind<ConfigKey?, StoredVersion> Instance { get; } =
+        new("config", ConfigKey.TryParse, static key => key!.Lines, StoredVersionJson.Default.StoredVersion)
+        {
+            UpdateClass = QuotaClass.Existing,
+        };
+}
+
+/// <summary>The version history of a configuration key.</summary>
+/// <remarks>
+/// Each version is one line of JSON that is serialized once and then copied verbatim. A read parses only the first line, and a write
+/// prepends one.
+/// </remarks>
+internal sealed class ConfigKey
+{
+    /// <summary>The number of versions that are retained.</summary>
+    internal const int MaxVersions = 20;
+
+    private readonly Lazy<IReadOnlyList<StoredVersion>> _versions;
+
+    private ConfigKey(ReadOnlyMemory<byte> lines, StoredVersion newest, Func<IReadOnlyList<StoredVersion>> versions)
+    {
+        (Lines, Newest) = (lines, newest);
+        _versions = new(versions, LazyThreadSafetyMode.PublicationOnly);
+    }
+
+    /// <summary>The serialized versions, newest first.</summary>
+    internal ReadOnlyMemory<byte> Lines { get; }
+
+    internal StoredVersion Newest { get; }
+
+    /// <summary>The last versions, newest first.</summary>
+    internal IReadOnlyList<StoredVersion> Versions => _versions.Value;
+
+    /// <summary>Returns the history with a new version added; see <see cref="NewConfig.ReplacesSameComment"/>.</summary>
+    internal static ConfigKey With(ConfigKey? before, StoredVersion newest, bool replacesSameComment)
+    {
+        int replaced = replacesSameComment && before?.Newest.Comment == newest.Comment ? 1 : 0;
+        IReadOnlyList<StoredVersion> versions = [newest, .. (before?.Versions ?? []).Skip(replaced).Take(MaxVersions - 1)];
+        ReadOnlySpan<byte> all = before is null ? default : before.Lines.Span;
+        ReadOnlySpan<byte> older = all[EndOfLine(all, replaced)..EndOfLine(all, replaced + versions.Count - 1)];
+        byte[] lines = [.. JsonSerializer.SerializeToUtf8Bytes(newest, StoredVersionJson.Default.StoredVersion), (byte)'\n', .. older];
+        return new(lines, newest, () => versions);
+    }
+
+    /// <returns>Null if the data is not a version history.</returns>
+    internal static ConfigKey? TryParse(ReadOnlyMemory<byte> lines)
+    {
+        try
+        {
+            return EndOfLine(lines.Span, 1) is > 0 and var end && Parse(lines[..end]) is { Version: > 0 } newest
+                ? new(lines, newest, () => ParseAll(lines))
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The names of the bodies that this history refers to and the other does not.</summary>
+    internal IEnumerable<string> BodiesMissingIn(ConfigKey? other)
+    {
+        // Most versions are the same objects in both histories. Filter by reference first, because comparing all body names is slow.
+        IReadOnlyList<StoredVersion> kept = other?.Versions ?? [];
+        return Versions
+            .Where(one => !kept.Any(same => ReferenceEquals(same, one)))
+            .Select(one => one.Body)
+            .Distinct()
+            .Where(body => !kept.Any(same => same.Body == body));
+    }
+
+    private static StoredVersion Parse(ReadOnlyMemory<byte> line) =>
+        JsonSerializer.Deserialize(line.Span, StoredVersionJson.Default.StoredVersion)!;
+
+    private static List<StoredVersion> ParseAll(ReadOnlyMemory<byte> lines)
+    {
+        var versions = new List<StoredVersion>();
+        for (int end; !lines.IsEmpty; lines = lines[end..])
+        {
+            end = EndOfLine(lines.Span, 1);
+            versions.Add(Parse(lines[..end]));
+        }
+
+        return versions;
+    }
+
+    /// <summary>The offset just after the given number of lines, or the total length if there are fewer lines.</summary>
+    private static int EndOfLine(ReadOnlySpan<byte> lines, int count)
+    {
+        int end = 0;
+        for (int i = 0; i < count && end < lines.Length; i++)
+        {
+            int length = lines[end..].IndexOf((byte)'\n');
+            end = length < 0 ? lines.Length : end + length + 1;
+        }
+
+        return end;
+    }
+}
+
+/// <summary>One version of a configuration key.</summary>
+/// <param name="Version">The version number, which starts at 1 when the key is created.</param>
+/// <param name="Body">The name of the body's znode. A rollback shares the body of the version that it restores.</param>
+/// <param name="Size">The size of the body in bytes.</param>
+/// <param name="ContentType">The media type of the body.</param>
+/// <param name="At">When the version was written, on an instance's wall clock. Informational only.</param>
+/// <param name="By">The author of the version.</param>
+/// <param name="Comment">The author's comment; null for none.</param>
+/// <param name="BoundTo">The path of the lease whose end deletes the key, as long as this is the newest version; null for none.</param>
+internal sealed record StoredVersion(
+    long Version,
+    string Body,
+    int Size,
+    string ContentType,
+    DateTimeOffset At,
+    string By,
+    string? Comment,
+    string? BoundTo
+)
+{
+    /// <summary>
+    /// The stored size of the body's pieces (<see cref="Recipes.Configuration.Storage.BodyPieces"/>); null if the body fits in one znode.
+    /// </summary>
+    public int? PiecesBytes { get; init; }
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(StoredVersion))]
+internal sealed partial class StoredVersionJson : JsonSerializerContext;

@@ -1,0 +1,156 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Configuration.Storage;
+
+/// <summary>
+/// A configuration key in a transaction. It adds the creation and deletion of bodies and lease bindings to the key's own write.
+/// </summary>
+internal sealed class ConfigParticipant(
+    DocumentParticipant<ConfigKey?, StoredVersion> key,
+    ConfigBodies bodies,
+    StoreReader store,
+    TimeProvider clock
+) : TransactionParticipant(key.Resource)
+{
+    private readonly Dictionary<string, NewConfig> _new = [];
+    private ConfigKey? _before;
+    private ReadOnlyMemory<byte>? _bodyBefore;
+    private bool _isBound;
+
+    /// <summary>
+    /// The path of the child znode that binds this key to a lease. ZooKeeper cannot delete the lease's znode while the child exists.
+    /// </summary>
+    private string BindingOf(string holder) => $"{holder}/{Resource[(Resource.LastIndexOf('/') + 1)..]}";
+
+    /// <summary>Whether to load the newest body along with the key.</summary>
+    internal bool IsBodyWanted { get; set; }
+
+    /// <summary>The body of the newest version; null if there is none, or it is in pieces.</summary>
+    internal ReadOnlyMemory<byte>? NewestBody =>
+        key.Current.Content?.Newest.Body is not { } body ? null
+        : _new.TryGetValue(body, out NewConfig? put)
+            ? put.Pieces is null ? put.Body
+                : null
+        : _bodyBefore;
+
+    internal override IReadOnlyList<string> Nodes => key.Nodes;
+
+    internal override bool IsUsed => key.IsUsed;
+
+    /// <summary>The state of the key, including earlier changes in this transaction.</summary>
+    internal DocumentNode<ConfigKey?> Read() => key.Read();
+
+    /// <summary>Adds a version with a new body.</summary>
+    /// <param name="value">The body and its metadata.</param>
+    /// <param name="boundTo">The path of an existing lease whose end deletes the key; null for none.</param>
+    internal StoredVersion Put(NewConfig value, string? boundTo = null)
+    {
+        string body = value.Pieces?.Name ?? ConfigBodies.NewName();
+        _new[body] = value;
+        var version = new StoredVersion(0, body, value.Body.Length, value.ContentType, default, value.By, value.Comment, null)
+        {
+            PiecesBytes = value.Pieces?.Bytes,
+        };
+        return Add(version, boundTo, value.ReplacesSameComment);
+    }
+
+    /// <summary>Adds a version whose body already exists.</summary>
+    internal StoredVersion Add(StoredVersion version, string? boundTo, bool replacesSameComment = false)
+    {
+        ConfigKey? present = key.Current.Content;
+        StoredVersion newest = version with { Version = (present?.Newest.Version ?? 0) + 1, At = clock.GetUtcNow(), BoundTo = boundTo };
+        key.Apply(_ => new(true, ConfigKey.With(present, newest, replacesSameComment), newest));
+        return newest;
+    }
+
+    internal void Remove() => key.Apply(_ => new(true, null, null!));
+
+    /// <summary>Called when the transaction releases a lease. Deletes the key if it is currently bound to that lease.</summary>
+    /// <returns>
+    /// Whether the key was bound to the lease before the transaction, in which case this participant deletes the binding znode.
+    /// </returns>
+    internal bool EndWith(string holder)
+    {
+        if (key.Current.Content?.Newest.BoundTo == holder)
+        {
+            Remove();
+        }
+
+        return _isBound && _before!.Newest.BoundTo == holder;
+    }
+
+    internal override ExclusiveAccess? RequestExclusiveAccess() => key.RequestExclusiveAccess();
+
+    internal override bool TryLoadCached()
+    {
+        // The cache holds neither bodies nor lease bindings.
+        if (IsBodyWanted || !key.TryLoadCached() || key.Current.Content?.Newest.BoundTo is not null)
+        {
+            return false;
+        }
+
+        _before = key.Current.Content;
+        _new.Clear();
+        _isBound = false;
+        return true;
+    }
+
+    internal override Task YieldTurnAsync() => key.YieldTurnAsync();
+
+    internal override void OnCommitted(CommitResult written) => key.OnCommitted(written);
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        await key.LoadAsync(nodes, deadline);
+        _before = key.Current.Content;
+        _new.Clear();
+        // If the lease's znode was deleted by bypassing the service, the binding is gone although the key still names the lease.
+        _isBound =
+            _before?.Newest.BoundTo is { } holder
+            && await store.ReadAsync((client, token) => client.ExistsAsync(BindingOf(holder), token), deadline) is not null;
+        _bodyBefore =
+            IsBodyWanted && _before is { Newest.PiecesBytes: null } ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
+    }
+
+    internal override void AddTo(AtomicWrite write)
+    {
+        key.AddTo(write);
+        string? boundTo = key.Current.Content?.Newest.BoundTo;
+        if (_isBound && _before!.Newest.BoundTo != boundTo)
+        {
+            write.Delete(BindingOf(_before.Newest.BoundTo!), -1);
+        }
+
+        if (boundTo is not null && !(_isBound && _before!.Newest.BoundTo == boundTo))
+        {
+            write.Create(BindingOf(boundTo), default, CreateMode.Persistent);
+        }
+
+        foreach (
+            (string name, NewConfig value) in _new.Where(one =>
+                key.Current.Content?.Versions.Any(version => version.Body == one.Key) == true
+            )
+        )
+        {
+            bodies.AddCreation(write, name, value.Pieces?.Forms ?? value.Body);
+            value.Pieces?.AddUseTo(write);
+        }
+
+        foreach (string name in _before?.BodiesMissingIn(key.Current.Content) ?? [])
+        {
+            bodies.AddDeletion(write, name);
+        }
+    }
+
+    internal override async Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
+    {
+        await key.RecoverAsync(write, rejection, deadline);
+        await store.ReadAsync(bodies.EnsureParentAsync, deadline);
+    }
+}

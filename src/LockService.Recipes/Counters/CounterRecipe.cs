@@ -1,0 +1,229 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+
+namespace LockService.Recipes.Counters;
+
+/// <summary>
+/// Atomic 64-bit counters. Increments are linearizable across instances, and each successful increment is applied exactly once.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/counters          persistent; data = "counters"
+/// &lt;root&gt;/counters/&lt;name&gt;   persistent; data = the value as decimal text; no data = deleted
+/// </code>
+/// <list type="number">
+/// <item>Take the counter's value and znode version from the cache or from ZooKeeper.</item>
+/// <item>Apply all increments that are pending on this instance, in order (<see cref="DocumentDirectory{T, TOutcome}"/>).</item>
+/// <item>Write the result with a version check. On a conflict, re-read and repeat step 2.</item>
+/// </list>
+/// <para>Source: Curator's <c>DistributedAtomicLong</c>, in the data format of kazoo's <c>Counter</c>. Callers may observe gaps in the
+/// values, because an increment can be applied after its caller has stopped waiting.</para>
+/// </remarks>
+public sealed class CounterRecipe
+{
+    /// <summary>The maximum page size of a list.</summary>
+    public const int MaxPage = ListPage.MaxLimit;
+
+    private readonly DocumentDirectory<long?, CounterOutcome> _documents;
+
+    private readonly FeedRegistry<DocumentEvent> _feeds;
+
+    internal CounterRecipe(DocumentDirectoryFactory directories, Sweeps sweeps, FeedRegistry<DocumentEvent> feeds)
+    {
+        _documents = directories.Create(CounterKind.Counters);
+        _feeds = feeds;
+        sweeps.Add("the counters", _documents.SweepAsync);
+    }
+
+    /// <summary>
+    /// Adds to a counter, creating it if it does not exist. The increment is applied at most once. After
+    /// <see cref="EffectUnknownException"/> or a cancellation the outcome is unknown; after any other exception it was not applied.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">The write may or may not have been applied.</exception>
+    /// <exception cref="WrongKindException">The znode contains data that this version cannot read. Nothing was changed.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down. Nothing was changed.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<IncrementResult> IncrementAsync(string name, IncrementOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return _documents.ChangeAsync(
+            name,
+            options.ApplyTo,
+            endsWrite: false,
+            answer => new IncrementResult(answer.Outcome.Value!.Value, answer.Outcome.Previous!.Value, answer.IsEffective),
+            options.Key,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Sets a counter if a condition holds, creating it if it does not exist.</summary>
+    /// <param name="name">The counter.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="condition">The precondition for the change.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The new state; null if the condition did not hold and nothing was changed.</returns>
+    /// <inheritdoc cref="IncrementAsync" path="/exception"/>
+    public Task<CounterState?> SetAsync(
+        string name,
+        long value,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        return condition.IsNone ? _documents.ReplacingUnreadableAsync(name, Set) : Set();
+
+        Task<CounterState?> Set() =>
+            _documents.ChangeAsync(
+                name,
+                counter => new(condition.HoldsFor(counter), value, new CounterOutcome(value, null)),
+                endsWrite: true,
+                answer => answer.IsEffective ? StateOf(name, answer.Outcome.Value!.Value, answer.Zxid, answer.WrittenAtMs) : null,
+                key,
+                cancellationToken
+            );
+    }
+
+    /// <summary>Removes a counter if a condition holds.</summary>
+    /// <param name="name">The counter.</param>
+    /// <param name="condition">The precondition for the change.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <inheritdoc cref="IncrementAsync" path="/exception"/>
+    public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        return condition.IsNone ? _documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed) : Remove();
+
+        Task<RemoveResult> Remove() =>
+            _documents.ChangeAsync(
+                name,
+                counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content)),
+                endsWrite: true,
+                answer =>
+                    answer.IsEffective ? RemoveResult.Removed
+                    : answer.Outcome.Previous is null ? RemoveResult.NotFound
+                    : RemoveResult.ConditionFailed,
+                key?.WithReserve(),
+                cancellationToken
+            );
+    }
+
+    /// <summary>Reads a counter. Linearizable.</summary>
+    /// <returns>Null if it does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
+    public async Task<CounterState?> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        DocumentNode<long?> counter = await _documents.GetAsync(name, cancellationToken);
+        return counter.Content is null ? null : StateOf(name, counter);
+    }
+
+    /// <summary>
+    /// Waits until a counter exists, is within a range and has a version that the caller does not know, or until the timeout.
+    /// </summary>
+    /// <param name="name">The counter.</param>
+    /// <param name="atLeast">The lower bound of the range, inclusive.</param>
+    /// <param name="atMost">The upper bound of the range, inclusive.</param>
+    /// <param name="known">
+    /// The versions that the caller already has; null for none. If there are any, a missing counter ends the wait too.
+    /// </param>
+    /// <param name="wait">The timeout.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>The current state, even on timeout; null if the counter does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="WrongKindException">The znode does not contain a counter.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    public Task<CounterState?> WaitAsync(
+        string name,
+        long atLeast,
+        long atMost,
+        IReadOnlyList<long>? known,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    ) =>
+        _feeds.WaitUntilAsync(
+            _documents.PathOf(name),
+            () => new DocumentFeed(_documents.PathOf(name)),
+            token => GetAsync(name, token),
+            counter =>
+                counter is null
+                    ? known is { Count: > 0 }
+                    : counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true,
+            wait,
+            cancellationToken
+        );
+
+    /// <summary>Lists counters sorted by name. The page reflects every change that was acknowledged before the call.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<CounterState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        return (await _documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken)).Select(item =>
+            StateOf(item.Name, item.Document)
+        );
+    }
+
+    /// <summary>Creates the participant through which a multi-resource transaction reads and changes this resource.</summary>
+    internal DocumentParticipant<long?, CounterOutcome> Enlist(string name) => _documents.Enlist(name);
+
+    private static CounterState StateOf(string name, DocumentNode<long?> counter) =>
+        StateOf(name, counter.Content!.Value, counter.Zxid!.Value, counter.ModifiedAtMs);
+
+    private static CounterState StateOf(string name, long value, long zxid, long modifiedAtMs) =>
+        new(name, value, zxid, DateTimeOffset.FromUnixTimeMilliseconds(modifiedAtMs));
+}
+
+/// <summary>The parameters of an increment.</summary>
+public sealed record IncrementOptions
+{
+    /// <summary>The amount to add, which may be negative or zero. Default 1, with the full 64-bit range.</summary>
+    public long By { get; init; } = 1;
+
+    /// <summary>The lowest allowed result, at most <see cref="Max"/>. The default allows the full 64-bit range.</summary>
+    public long Min { get; init; } = long.MinValue;
+
+    /// <summary>The highest allowed result, at least <see cref="Min"/>. The default allows the full 64-bit range.</summary>
+    public long Max { get; init; } = long.MaxValue;
+
+    /// <summary>The starting value if the counter does not exist. Default 0, with the full 64-bit range.</summary>
+    public long Initial { get; init; }
+
+    /// <summary>The idempotency key. Default none.</summary>
+    public KeyedRequest? Key { get; init; }
+
+    internal Decision<long?, CounterOutcome> ApplyTo(DocumentNode<long?> counter)
+    {
+        long previous = counter.Content ?? Initial;
+        Int128 sum = (Int128)previous + By;
+        bool inRange = sum >= Min && sum <= Max;
+        long value = inRange ? (long)sum : previous;
+        return new(inRange, value, new CounterOutcome(value, previous));
+    }
+}
+
+/// <summary>The result of an increment.</summary>
+/// <param name="Value">The new value, or the unchanged value if the increment was rejected.</param>
+/// <param name="Previous">The value before the increment; equal to <paramref name="Value"/> if the increment was rejected.</param>
+/// <param name="InRange">False if the result would have been outside the bounds or 64 bits; nothing was changed then.</param>
+public readonly record struct IncrementResult(long Value, long Previous, bool InRange);
+
+/// <summary>A counter.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Value">Its value.</param>
+/// <param name="Version">The zxid of the last change. It increases even across deletion and re-creation.</param>
+/// <param name="ModifiedAt">The time of the last change on ZooKeeper's wall clock. Informational only.</param>
+public sealed record CounterState(string Name, long Value, long Version, DateTimeOffset ModifiedAt);

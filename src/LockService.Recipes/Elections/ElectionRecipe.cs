@@ -1,0 +1,432 @@
+using System.Text;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Elections;
+
+/// <summary>
+/// Leader election. One candidate leads for as long as it renews its lease, and publishes a value such as its address. Each leader has a
+/// higher term than all earlier ones; the term is its fencing token.
+/// </summary>
+/// <remarks>
+/// An election is an exclusive lock, with the layout and the guarantees of <see cref="LockRecipe"/>:
+/// <code>
+/// &lt;root&gt;/elections/&lt;name&gt;           persistent; data = the leader, its proclaimed value and the candidates
+/// &lt;root&gt;/elections/&lt;name&gt;/&lt;lease&gt;   persistent; the leader's lease
+/// </code>
+/// <list type="number">
+/// <item>A campaign acquires the lock. The zxid of the grant is the term.</item>
+/// <item>Proclaiming writes the new value to the election's document instead of the lease's znode, so it does not renew the lease.</item>
+/// <item>Resigning releases the lock. The leader may name a successor, which is granted the lease in the same write, ahead of earlier
+/// candidates.</item>
+/// </list>
+/// <para>A leader may not learn in time that it has lost its lease, so the systems that it controls must compare terms. The operations
+/// follow etcd's election API (campaign, proclaim, resign, observe).</para>
+/// </remarks>
+public sealed class ElectionRecipe
+{
+    /// <summary>The maximum size of a value, in bytes of UTF-8 JSON.</summary>
+    public const int MaxValueBytes = 4096;
+
+    private readonly RenewalFactory _renewals;
+    private readonly LeaseFeedFactory _leaseFeeds;
+    private readonly LeaseStore _leaseStore;
+    private readonly LeaseReader _leaseReader;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CoordinationOptions _options;
+    private readonly TimeProvider _clock;
+    private readonly LeaseCommands _leases;
+    private readonly FeedRegistry<ElectionEvent> _feeds;
+
+    internal ElectionRecipe(
+        LeaseCommandsFactory commandsFactory,
+        RenewalFactory renewals,
+        LeaseFeedFactory leaseFeeds,
+        LeaseStore leaseStore,
+        LeaseReader leaseReader,
+        IdempotentRequests idempotency,
+        CoordinationOptions options,
+        TimeProvider clock,
+        FeedRegistry<ElectionEvent> feeds
+    )
+    {
+        _renewals = renewals;
+        _leaseFeeds = leaseFeeds;
+        _leaseStore = leaseStore;
+        _leaseReader = leaseReader;
+        _idempotency = idempotency;
+        _options = options;
+        _clock = clock;
+        _leases = commandsFactory.Create(LeaseKind.Election);
+        _feeds = feeds;
+    }
+
+    /// <summary>
+    /// Campaigns for leadership, waiting in arrival order for at most <see cref="CampaignOptions.Wait"/>. Two campaigns with the same
+    /// candidate name are separate entries in the queue.
+    /// </summary>
+    /// <param name="name">The election; see <see cref="ResourceName"/>.</param>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Withdraws the candidacy. A lease that was granted concurrently is released.</param>
+    /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
+    public async Task<CampaignResult> CampaignAsync(string name, CampaignOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ResourceName.ThrowIfInvalid(options.Candidate);
+        ThrowIfTooLarge(options.Value);
+        var asked = new AcquireOptions
+        {
+            Owner = options.Candidate,
+            Principal = options.Principal,
+            Ttl = options.Ttl,
+            Wait = options.Wait,
+            Priority = options.Priority,
+            Key = options.Key,
+            Liveness = options.Liveness,
+            Value = Encoding.UTF8.GetString(options.Value.Span),
+        };
+        asked.ThrowIfInvalid();
+        if (options.LeaseId is { } leaseId)
+        {
+            return await CampaignAgainAsync(_leases.Find(name, leaseId), asked) is { } leading
+                ? new CampaignResult.Elected(Leadership.Of(leading, asked.Value))
+                : new CampaignResult.Ended();
+        }
+
+        return await _leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellationToken) switch
+        {
+            AcquireResult.Granted(var grant) => new CampaignResult.Elected(
+                await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value)
+            ),
+            AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.States[0]).Leader, held.RetryAfter),
+            _ => new CampaignResult.Ended(),
+        };
+    }
+
+    /// <summary>Renews the leader's lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="name">The election.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the current TTL.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The lease; null if it has ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public async Task<Leadership?> RenewAsync(
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        LockGrant? grant = await _leases.RenewAsync(
+            _leases.Find(name, leaseId),
+            new RenewTerms(ttl, MayShorten: true),
+            key,
+            cancellationToken
+        );
+        return grant is null ? null : await WithValueAsync(grant, value: null);
+    }
+
+    /// <summary>Changes the leader's value. Does not renew its lease.</summary>
+    /// <param name="name">The election.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The value may still be changed.</param>
+    /// <returns>The lease; null if it has ended or never existed, in which case nothing was changed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<Leadership?> ProclaimAsync(
+        string name,
+        string leaseId,
+        ReadOnlyMemory<byte> value,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ThrowIfTooLarge(value);
+        Lease? lease = _leases.Find(name, leaseId);
+        string text = Encoding.UTF8.GetString(value.Span);
+        return _idempotency.RunAsync(
+            key,
+            async (record, deadline) =>
+            {
+                bool leads = false;
+                await (
+                    lease is null
+                        ? Task.CompletedTask
+                        : _leaseStore.ChangeOneAsync(
+                            lease.Resource,
+                            queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = text } : null,
+                            deadline,
+                            record
+                        )
+                );
+                try
+                {
+                    return leads && await ReadAsync(lease!) is { } leading ? leading with { Value = value } : null;
+                }
+                catch (StoreUnavailableException e)
+                {
+                    // StoreUnavailableException would mean that nothing was changed, but the write has already happened.
+                    throw new EffectUnknownException("The value was changed, but the lease could not be read.", e);
+                }
+            },
+            async (_, _) =>
+            {
+                Leadership? leading = lease is null ? null : await ReadAsync(lease);
+                return (leading, leading is not null);
+            }
+        );
+    }
+
+    /// <summary>Releases the leader's lease. Cannot be cancelled.</summary>
+    /// <param name="name">The election.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="successor">
+    /// The candidate that should lead next. If null or not campaigning, the first candidate in the queue is elected.
+    /// </param>
+    /// <param name="key">The idempotency key; null for none. A retry with the same key also reports success.</param>
+    /// <param name="principal">
+    /// The caller's authenticated identity; null if authentication is off. It breaks ties between candidates with the successor's name.
+    /// </param>
+    /// <returns>False if the lease had already ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<bool> ResignAsync(string name, string leaseId, string? successor, KeyedRequest? key, string? principal = null)
+    {
+        // Any principal can campaign with any name, so prefer a candidate of the caller's own principal.
+        return _leases.ReleaseAsync(
+            _leases.Find(name, leaseId),
+            key,
+            successor is null
+                ? null
+                : queue =>
+                    queue.Name(one => one.Lease.Owner == successor && one.Lease.Principal == principal, one => one.Lease.Owner == successor)
+        );
+    }
+
+    /// <summary>
+    /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Cannot be cancelled.
+    /// </summary>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task DeposeAsync(string name, ForceReleaseOptions options) => _leases.ForceReleaseAsync(name, options);
+
+    /// <summary>Reads the leader and the candidates. The read is linearizable.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<ElectionState> GetAsync(string name, CancellationToken cancellationToken) =>
+        ElectionState.Of(await _leaseReader.ReadAsync(_leases.Resource(name), cancellationToken));
+
+    /// <summary>Waits until there is a leader with a later term, or until the timeout, and returns the current state.</summary>
+    /// <param name="name">The election.</param>
+    /// <param name="after">The term that the leader's term must exceed.</param>
+    /// <param name="wait">The timeout.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    public Task<ElectionState> WaitForLeaderAsync(string name, long after, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        LeaseResource resource = _leases.Resource(name);
+        return _feeds.WaitUntilAsync(
+            resource.Path,
+            () => NewFeed(resource),
+            token => GetAsync(name, token),
+            state => state.Leader?.Term > after,
+            wait,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Lists the elections that have a leader, sorted by name.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<ElectionState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        Page<LockState> page = await new LeaseListing(_leaseStore, _leaseReader, LeaseKind.Election, withWaiters: true).ReadAsync(
+            prefix,
+            after,
+            limit,
+            cancellationToken
+        );
+        return page.Select(ElectionState.Of);
+    }
+
+    /// <summary>Subscribes to the events of an election. Dispose the subscription to stop.</summary>
+    /// <param name="name">The election.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<ElectionEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
+    {
+        LeaseResource resource = _leases.Resource(name);
+        return new Subscription<ElectionEvent>(
+            await _feeds.ListenAsync(resource.Path, () => NewFeed(resource), cancellationToken),
+            async token => new ElectionEvent(ElectionEventType.Resync, name) { State = await GetAsync(name, token) },
+            lastEventId
+        );
+    }
+
+    private LeaseFeed<ElectionEvent> NewFeed(LeaseResource resource) => _leaseFeeds.Create(resource, ElectionEvent.Of);
+
+    private static void ThrowIfTooLarge(ReadOnlyMemory<byte> value) =>
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
+
+    /// <summary>Renews the lease of a leader that campaigns again and replaces its value, in one transaction.</summary>
+    /// <returns>Null if the lease has ended.</returns>
+    private Task<LockGrant?> CampaignAgainAsync(Lease? lease, AcquireOptions asked)
+    {
+        var terms = new RenewTerms(asked.Ttl, MayShorten: false) { IsReentrant = true };
+        return _leases.GrantAsync(asked.Key, async (record, deadline) =>
+            lease is null
+                ? null
+                : await _renewals
+                    .Create(lease, terms, record)
+                    .RunWithQueueChangeAsync(queue => queue with { Value = asked.Value }, deadline)
+        );
+    }
+
+    /// <summary>Combines a grant with the leader's value, which is read if the caller does not supply it.</summary>
+    private async Task<Leadership> WithValueAsync(LockGrant grant, string? value)
+    {
+        try
+        {
+            return value is not null ? Leadership.Of(grant, value)
+                : await ReadAsync(Lease.Parse(_options.Root, grant.LeaseId)!) is { } leading
+                    ? Leadership.Of(grant, Encoding.UTF8.GetString(leading.Value.Span))
+                : Leadership.Of(grant, value: null);
+        }
+        catch (StoreUnavailableException e)
+        {
+            // StoreUnavailableException would mean that nothing was changed, but the write has already happened.
+            throw new EffectUnknownException("The lease was renewed, but the leader's value could not be read.", e);
+        }
+    }
+
+    /// <summary>Reads the current state of a leader's lease; null if it has ended.</summary>
+    private async Task<Leadership?> ReadAsync(Lease lease)
+    {
+        if (await _leaseReader.FindAsync(lease, CancellationToken.None) is not (var leader, { Held: var held }))
+        {
+            return null;
+        }
+
+        DateTimeOffset expiresAt = _clock.GetUtcNow() + (leader.Remaining ?? TimeSpan.Zero);
+        return Leadership.Of(
+            lease.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt),
+            await ReadValueAsync(lease) ?? held.Record.Value
+        );
+    }
+
+    /// <summary>The value that the leader last proclaimed; null if it still has the value from its campaign.</summary>
+    private async Task<string?> ReadValueAsync(Lease lease) =>
+        await _leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None) is { Value: var value } queue
+        && queue.HolderOf(lease.Node) is not null
+            ? value
+            : null;
+}
+
+/// <summary>The parameters of a campaign.</summary>
+public sealed record CampaignOptions
+{
+    /// <summary>The candidate's name; see <see cref="ResourceName"/>.</summary>
+    public required string Candidate { get; init; }
+
+    /// <summary>The caller's authenticated identity. Null, the default, if authentication is off.</summary>
+    public string? Principal { get; init; }
+
+    /// <summary>
+    /// The value to publish while the candidate leads: any JSON of at most <see cref="ElectionRecipe.MaxValueBytes"/> bytes. Default
+    /// <c>null</c>.
+    /// </summary>
+    public ReadOnlyMemory<byte> Value { get; init; } = "null"u8.ToArray();
+
+    /// <summary>
+    /// The lease duration. Default 30 s, range 500 ms to 24 h. After a leader crashes, there is no leader for up to this long.
+    /// </summary>
+    public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The id of the caller's existing lease, for example after a restart. The leader keeps its term, its value is replaced, and its lease
+    /// is renewed for <see cref="Ttl"/> (never shortened). The candidate name and the wait are then ignored. Default none.
+    /// </summary>
+    public string? LeaseId { get; init; }
+
+    /// <summary>How long to wait to be elected. Default zero, range 0 to 10 min.</summary>
+    public TimeSpan Wait { get; init; }
+
+    /// <summary>The highest is served first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.</summary>
+    public int Priority { get; init; }
+
+    /// <summary>The idempotency key. Default none. A retry receives the same lease with its TTL restarted.</summary>
+    public KeyedRequest? Key { get; init; }
+
+    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
+    public CallerLiveness? Liveness { get; init; }
+}
+
+/// <summary>The result of a campaign: <see cref="Elected"/>, <see cref="NotElected"/> or <see cref="Ended"/>.</summary>
+public abstract record CampaignResult
+{
+    private CampaignResult() { }
+
+    /// <summary>The candidate leads.</summary>
+    /// <param name="Leadership">The lease.</param>
+    public sealed record Elected(Leadership Leadership) : CampaignResult;
+
+    /// <summary>The candidate was not elected in time and has left the queue.</summary>
+    /// <param name="Leader">The leader; null if there was none at that moment.</param>
+    /// <param name="RetryAfter">A suggested delay before the next attempt.</param>
+    public sealed record NotElected(ElectionLeader? Leader, TimeSpan RetryAfter) : CampaignResult;
+
+    /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
+    public sealed record Ended : CampaignResult;
+}
+
+/// <summary>A leader's lease.</summary>
+/// <param name="Name">The election.</param>
+/// <param name="Candidate">The leader's name.</param>
+/// <param name="Value">The leader's published JSON value.</param>
+/// <param name="Term">Increases with every new leader, and serves as its fencing token.</param>
+/// <param name="LeaseId">The secret that renews and releases the lease.</param>
+/// <param name="Ttl">The lease lasts this long plus <paramref name="Waited"/>, counted from when the campaign or renewal was sent.</param>
+/// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for everything but a campaign.</param>
+/// <param name="ElectedAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
+/// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
+public sealed record Leadership(
+    string Name,
+    string Candidate,
+    ReadOnlyMemory<byte> Value,
+    long Term,
+    string LeaseId,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset ElectedAt,
+    DateTimeOffset ExpiresAt
+)
+{
+    internal static Leadership Of(LockGrant grant, string? value) =>
+        new(
+            grant.Name,
+            grant.Owner,
+            Encoding.UTF8.GetBytes(value ?? "null"),
+            grant.FencingToken,
+            grant.LeaseId,
+            grant.Ttl,
+            grant.Waited,
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
+}

@@ -1,0 +1,106 @@
+using System.Text.Json;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>One request's change to a document, and the task that completes with its result.</summary>
+/// <param name="apply">Decides the change. It runs again after every conflict, so it must have no lasting side effects.</param>
+/// <param name="endsWrite">
+/// If true, no later change shares the write. This is needed if the result includes the zxid, which must identify exactly this state.
+/// </param>
+/// <param name="deadline">The request's deadline.</param>
+/// <param name="record">The idempotency record to create in the same transaction; null for none.</param>
+internal sealed class DocumentChange<T, TOutcome>(
+    Func<DocumentNode<T>, Decision<T, TOutcome>> apply,
+    bool endsWrite,
+    Deadline deadline,
+    IdempotencyRecord? record
+) : BatchedRequest<DocumentResult<TOutcome>>
+{
+    private Decision<T, TOutcome> _applied;
+
+    /// <summary>The account of the request that made the change.</summary>
+    internal string? Account { get; } = StoreAccount.CurrentId;
+
+    /// <summary>If true, no quota rejects the change. For cleanup that has to write a document even if it does not exist.</summary>
+    internal bool IsExempt { get; init; }
+
+    /// <summary>
+    /// Whether the change gets a write of its own, because a quota has rejected a write that it shared with other changes.
+    /// </summary>
+    internal bool IsIsolated { get; set; }
+
+    /// <summary>Whether no later change may share the write. This can depend on the latest decision.</summary>
+    internal bool EndsWrite => endsWrite || _applied.EndsWrite;
+
+    internal Deadline Deadline => deadline;
+
+    internal IdempotencyRecord? Record => record;
+
+    /// <summary>
+    /// If true, the write may be delayed by up to 50 ms so that it is batched with a release instead of conflicting with it.
+    /// </summary>
+    internal bool MayBeDelayed { get; init; }
+
+    /// <summary>Whether the latest decision changed the document.</summary>
+    internal bool IsEffective => _applied.IsEffective;
+
+    /// <returns>The document as the next change in the same write sees it.</returns>
+    internal DocumentNode<T> ApplyTo(DocumentNode<T> document)
+    {
+        _applied = apply(document);
+        return IsEffective ? document with { Content = _applied.Content, Zxid = null } : document;
+    }
+
+    /// <summary>Completes the request with its latest decision.</summary>
+    /// <param name="written">The commit that included the change; null if nothing was written.</param>
+    internal void Complete(CommitResult? written) =>
+        TrySetResult(new DocumentResult<TOutcome>(IsEffective, _applied.Outcome, written?.Zxid ?? 0, written?.CommittedAtMs ?? 0));
+
+    /// <summary>Whether the change needs operations besides the write of the document.</summary>
+    internal bool HasExtraOperations => IsEffective && (record is not null || _applied.ExtraOperations is not null);
+
+    /// <summary>Adds the idempotency record and the decision's extra operations to the write.</summary>
+    internal void AddExtraOperationsTo(AtomicWrite write, DocumentKind<T, TOutcome> kind)
+    {
+        record?.AddTo(write, JsonSerializer.SerializeToUtf8Bytes(_applied.Outcome, kind.Outcomes));
+        if (record is not null && _applied.IsProvisional)
+        {
+            write.Delete(record.Path, -1);
+        }
+
+        _applied.ExtraOperations?.Invoke(write);
+    }
+}
+
+/// <summary>The decision of a change: the new content and the outcome for the caller.</summary>
+/// <param name="IsEffective">False if the change is rejected and the document stays unchanged.</param>
+/// <param name="Content">The new content.</param>
+/// <param name="Outcome">The outcome to return to the caller.</param>
+internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Content, TOutcome Outcome)
+{
+    /// <summary>Whether no other change may follow in the same write.</summary>
+    internal bool EndsWrite { get; init; }
+
+    /// <summary>
+    /// Whether the change is only an intermediate step, such as joining a queue, that a retry must not replay as the result. The
+    /// idempotency record is then created and deleted in one transaction, which only proves that it did not exist.
+    /// </summary>
+    internal bool IsProvisional { get; init; }
+
+    /// <summary>
+    /// Adds further operations to the same transaction; null for none. They must not fail permanently, or the write is retried until its
+    /// deadline.
+    /// </summary>
+    internal Action<AtomicWrite>? ExtraOperations { get; init; }
+}
+
+/// <summary>The result of a change to a document.</summary>
+/// <param name="IsEffective">False if the change was rejected.</param>
+/// <param name="Outcome">The outcome from the change's decision.</param>
+/// <param name="Zxid">The zxid of the write that included the change.</param>
+/// <param name="WrittenAtMs">The commit time in Unix milliseconds, on the wall clock of ZooKeeper's leader. Informational only.</param>
+internal readonly record struct DocumentResult<TOutcome>(bool IsEffective, TOutcome Outcome, long Zxid, long WrittenAtMs);

@@ -1,0 +1,493 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>
+/// Reads, changes and lists the documents of one kind. A document is the state of one resource in one znode, which all instances change
+/// with optimistic concurrency.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/&lt;kind&gt;          persistent; data = the name of the kind
+/// &lt;root&gt;/&lt;kind&gt;/&lt;name&gt;   persistent; data = the document; no data = tombstone
+/// </code>
+/// <list type="number">
+/// <item>A change is queued at the document's <see cref="DocumentWriter{T, TOutcome}"/>, which takes all waiting changes as one
+/// batch.</item>
+/// <item>The writer applies the changes in arrival order to the cached or freshly read content.</item>
+/// <item>It writes the result with a version check. On a conflict it reads the znode again and repeats step 2.</item>
+/// <item>A removal leaves a tombstone so that the version keeps counting, and the sweep deletes it later (<see cref="Tombstones"/>). Kinds
+/// with child znodes (<see cref="DependentNodes{T}"/>) or with a directory version (<see cref="DocumentNode{T}.DirectoryVersion"/>) detect
+/// a re-created znode without a tombstone.</item>
+/// </list>
+/// <para>The class is thread-safe. The commit pipeline resolves lost replies. A cancelled change is dropped if it has not been sent, and
+/// may be applied otherwise. There is no ordering between changes on different instances. If another ZooKeeper client deletes and
+/// re-creates a document within the 10 s cache lifetime, a write based on the old state may succeed.</para>
+/// </remarks>
+internal sealed class DocumentDirectory<T, TOutcome>(
+    DocumentKind<T, TOutcome> kind,
+    IdempotentRequests idempotency,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    InstanceCount instances,
+    UnreadableLog unreadable,
+    SharedClock sharedClock,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    /// <summary>The limit on concurrent changes across all documents of this kind.</summary>
+    private const int MaxWaiting = 20_000;
+
+    /// <summary>Idle writers are evicted each time this many writers have been created. They hold only cached state.</summary>
+    private const int MaxIdleWriters = 10_000;
+
+    /// <summary>How often a snapshot listing is attempted while names keep changing.</summary>
+    private const int MaxListAttempts = 20;
+
+    /// <summary>The number of documents that a sweep reads in one request.</summary>
+    private const int SweptAtOnce = 500;
+
+    /// <summary>The number of obsolete documents that are deleted in one transaction.</summary>
+    private const int RemovedAtOnce = 1_000;
+
+    /// <summary>The pause between two deletions, each of which makes all concurrent writes in the directory conflict.</summary>
+    private static readonly TimeSpan s_removalPause = TimeSpan.FromMilliseconds(50);
+
+    private readonly string _path = $"{options.Root}/{kind.Name}";
+    private readonly Tombstones _tombstones = new($"{options.Root}/{kind.Name}", store, options, clock)
+    {
+        IsVacant = node => kind.TryParse(node) is { } document && kind.IsVacant(document.Content),
+        Inspect = (znode, node) =>
+        {
+            if (kind.TryParse(node) is null)
+            {
+                unreadable.Report($"{options.Root}/{kind.Name}/{znode}", kind.ErrorOf(node));
+            }
+        },
+        ReadAtOnce = kind.ReadAtOnce,
+    };
+
+    private readonly ConcurrentDictionary<string, DocumentWriter<T, TOutcome>> _writers = new();
+    private readonly OptimisticCreate? _optimisticCreate = kind.Dependents is null ? null : new(clock);
+    private int _waiting;
+    private long _writersCreated;
+
+    /// <summary>Applies a change to a document at most once, with idempotency key handling.</summary>
+    /// <param name="name">The document.</param>
+    /// <param name="apply">Decides the change. It may run several times, and only the last decision counts.</param>
+    /// <param name="endsWrite">Whether no later change may share the write. Required if the result includes the zxid.</param>
+    /// <param name="answer">Builds the return value from the result, or from the idempotency record on a retry.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    internal Task<TAnswer> ChangeAsync<TAnswer>(
+        string name,
+        Func<DocumentNode<T>, Decision<T, TOutcome>> apply,
+        bool endsWrite,
+        Func<DocumentResult<TOutcome>, TAnswer> answer,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ResourceName.ThrowIfInvalid(name);
+        cancellationToken.ThrowIfCancellationRequested();
+        return idempotency.RunAsync(
+            key,
+            async (record, deadline) =>
+                answer(await ChangeAsync(name, new DocumentChange<T, TOutcome>(apply, endsWrite, deadline, record), cancellationToken)),
+            outcome =>
+                answer(
+                    new DocumentResult<TOutcome>(
+                        true,
+                        JsonSerializer.Deserialize(outcome.Json.Span, kind.Outcomes)!,
+                        outcome.Stat.CreatedZxid,
+                        outcome.Stat.CreatedAt
+                    )
+                )
+        );
+    }
+
+    /// <summary>Applies a change that is one step of a larger request. The caller handles the idempotency key and shutdown.</summary>
+    internal async Task<DocumentResult<TOutcome>> ChangeAsync(
+        string name,
+        DocumentChange<T, TOutcome> change,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _waiting) > MaxWaiting)
+            {
+                throw new StoreUnavailableException($"Too many changes to {kind.Name} are already pending on this instance.");
+            }
+
+            WriterOf(name).Add(change);
+            return await change.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    /// <summary>Runs an unconditional overwrite. If the stored data is unreadable, discards it and runs the overwrite again.</summary>
+    internal async Task<TResult> ReplacingUnreadableAsync<TResult>(string name, Func<Task<TResult>> replace)
+    {
+        try
+        {
+            return await replace();
+        }
+        catch (WrongKindException)
+        {
+            await DiscardUnreadableAsync(name);
+            return await replace();
+        }
+    }
+
+    /// <summary>
+    /// Runs an unconditional removal. If the stored data is unreadable, discards it and returns <paramref name="removed"/>.
+    /// </summary>
+    internal async Task<TResult> RemovingUnreadableAsync<TResult>(string name, Func<Task<TResult>> remove, TResult removed)
+    {
+        try
+        {
+            return await remove();
+        }
+        catch (WrongKindException)
+        {
+            return await DiscardUnreadableAsync(name) ? removed : await remove();
+        }
+    }
+
+    /// <summary>
+    /// Removes a document, with its dependent znodes, if its data is unreadable. Another program's subtree is left alone.
+    /// </summary>
+    /// <returns>Whether this call removed it.</returns>
+    private async Task<bool> DiscardUnreadableAsync(string name)
+    {
+        string path = PathOf(name);
+        Deadline deadline = pipelines.NewDeadline();
+        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, [path], latest: true, token), deadline);
+        if (nodes[0] is not { } node || kind.TryParse(node) is not null || kind.IsForeign(node))
+        {
+            return false;
+        }
+
+        var write = new AtomicWrite(path);
+        if (kind.Dependents is null)
+        {
+            write.SetData(path, default, node.Stat.Version);
+        }
+        else
+        {
+            foreach (string child in await store.GetNamesAsync(path, CancellationToken.None))
+            {
+                write.Delete($"{path}/{child}", -1);
+            }
+
+            write.Delete(path, node.Stat.Version);
+        }
+
+        return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
+    }
+
+    /// <summary>Reads a document. Linearizable.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>
+    internal async Task<DocumentNode<T>> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return kind.Parse(
+            (await store.ReadAsync((client, token) => reads.GetDataAsync(client, [PathOf(name)], latest: true, token), cancellationToken))[
+                0
+            ]
+        );
+    }
+
+    /// <summary>
+    /// Waits for a matching state that is newer than a zxid. All waiters for a document share one feed, so each change is read only once.
+    /// </summary>
+    /// <param name="feeds">The registry of feeds for this kind.</param>
+    /// <param name="name">The document.</param>
+    /// <param name="after">The zxid that the state must be newer than.</param>
+    /// <param name="isWanted">Returns whether a state ends the wait.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
+    internal async Task<DocumentNode<T>> WaitForChangeAsync(
+        FeedRegistry<DocumentEvent> feeds,
+        string name,
+        long after,
+        Func<DocumentNode<T>, bool> isWanted,
+        CancellationToken cancellationToken
+    )
+    {
+        string path = PathOf(name);
+        using FeedRegistry<DocumentEvent>.Listener listener = await feeds.ListenAsync(
+            path,
+            () => new DocumentFeed(path),
+            cancellationToken
+        );
+        var feed = (DocumentFeed)listener.Feed;
+        while (true)
+        {
+            (_, Task grown) = feed.Log.ReadAfter(feed.Log.End);
+            if (feed.Latest is { } node && node.Stat.ModifiedZxid > after && kind.TryParse(node) is { } document && isWanted(document))
+            {
+                return document;
+            }
+
+            await grown.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Reads a page of documents: first the names, then the znodes in batches. The page is not a snapshot.</summary>
+    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListAsync(ListPage page, CancellationToken cancellationToken) =>
+        store.ReadAsync(
+            (client, token) =>
+                page.ReadAsync(
+                    reads,
+                    client,
+                    _path,
+                    names =>
+                        names
+                            .Chunk(Math.Min(page.ReadAtOnce, kind.ReadAtOnce))
+                            .ToAsyncEnumerable()
+                            .SelectMany((some, stop) => ReadAsync(client, some, page, stop)),
+                    item => item.Name,
+                    token
+                ),
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Reads a page of documents as a consistent snapshot. One request reads both the znodes and the names, and is repeated if the names
+    /// have changed.
+    /// </summary>
+    /// <param name="page">The page.</param>
+    /// <param name="withRemoved">Whether to include tombstones, which have no content.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time, or the names kept changing.</exception>
+    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListSnapshotAsync(
+        ListPage page,
+        bool withRemoved,
+        CancellationToken cancellationToken
+    ) =>
+        store.ReadAsync(
+            async (client, token) =>
+            {
+                string[] names = page.NamesOf(await reads.GetNamesAsync(client, _path, token));
+                int room = page.ReadAtOnce;
+                for (int attempt = 0; attempt < MaxListAttempts; attempt++)
+                {
+                    string[] expected = [.. names.Take(room)];
+                    ReadBatchResult read = await client.ReadAsync(BatchOf(expected).GetChildren(_path), token);
+                    names = page.NamesOf(read.Children(expected.Length) ?? []);
+                    if (names.Take(room).SequenceEqual(expected))
+                    {
+                        List<(string Name, DocumentNode<T> Document)> found = [.. Found(expected, read, withRemoved, page)];
+                        if (found.Count >= page.ReadAtOnce || expected.Length == names.Length)
+                        {
+                            return page.Cut(found, item => item.Name);
+                        }
+
+                        // Tombstones took up part of the page, so read more names.
+                        room *= 2;
+                    }
+                }
+
+                throw new StoreUnavailableException($"The {kind.Name} are being created and deleted faster than they can be listed.");
+            },
+            cancellationToken
+        );
+
+    /// <summary>Reads the selected documents in batches, sorted by name.</summary>
+    /// <param name="choose">Selects the names to read.</param>
+    /// <param name="refused">Called for each document that ZooKeeper does not allow this instance to read.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    internal async IAsyncEnumerable<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAllAsync(
+        Func<IReadOnlyList<string>, IEnumerable<string>> choose,
+        Action<string, ErrorCode> refused,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        foreach (
+            string[] some in choose([.. (await store.GetNamesAsync(_path, cancellationToken)).Select(ResourceName.OfNode)])
+                .Order(StringComparer.Ordinal)
+                .Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce))
+        )
+        {
+            ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(BatchOf(some), token), cancellationToken);
+            foreach ((int index, string name) in some.Index().Where(one => read.Error(one.Index) is not (ErrorCode.Ok or ErrorCode.NoNode)))
+            {
+                refused(name, read.Error(index));
+            }
+
+            yield return Found(some, read, withRemoved: false, page: null);
+        }
+    }
+
+    /// <summary>Passes another instance's turn notice to the document's writer. A pause of zero ends the turn.</summary>
+    internal void OnTurnRequested(string name, TimeSpan pause) => _writers.GetValueOrDefault(name)?.Turns.OnTurnRequested(pause);
+
+    /// <summary>Offers a znode that was read elsewhere to the writer's cache, so that the next change need not read it.</summary>
+    /// <returns>The parsed content; the default value if the znode is missing or unreadable.</returns>
+    internal T? UpdateCache(string name, NodeData? node)
+    {
+        if (kind.TryParse(node) is not { } document)
+        {
+            return default;
+        }
+
+        _writers.GetValueOrDefault(name)?.CacheIfNewer(document);
+        return document.Content;
+    }
+
+    /// <summary>The parent znode of all documents of this kind.</summary>
+    internal string Path => _path;
+
+    /// <summary>The path of a document's znode.</summary>
+    internal string PathOf(string name) => $"{_path}/{ResourceName.ToNode(name)}";
+
+    /// <summary>Creates the participant through which a <see cref="TransactionRunner"/> reads and changes a document.</summary>
+    internal DocumentParticipant<T, TOutcome> Enlist(string name)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return new DocumentParticipant<T, TOutcome>(kind, PathOf(name), store, clock, () => WriterOf(name));
+    }
+
+    /// <summary>Undoes an earlier change whose request was cancelled. It is exempt from the quotas and also runs during shutdown.</summary>
+    internal Task CompensateAsync(string name, Func<DocumentNode<T>, Decision<T, TOutcome>> apply) =>
+        ChangeAsync(
+            name,
+            new DocumentChange<T, TOutcome>(apply, endsWrite: false, Deadline.After(options.StoreDeadline, clock), record: null)
+            {
+                IsExempt = true,
+            },
+            CancellationToken.None
+        );
+
+    /// <summary>Deletes obsolete documents and expired tombstones.</summary>
+    internal async Task SweepAsync(CancellationToken cancellationToken)
+    {
+        await RemoveObsoleteAsync(cancellationToken);
+        await _tombstones.SweepAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Deletes obsolete documents. Every deletion changes the directory's version and so makes all writes in flight conflict, which is why
+    /// the deletions are batched.
+    /// </summary>
+    internal async Task RemoveObsoleteAsync(CancellationToken cancellationToken)
+    {
+        if (kind.IsObsolete is not { } isOver || !sharedClock.IsKnown)
+        {
+            return;
+        }
+
+        foreach (string[] names in (await store.GetNamesAsync(_path, cancellationToken)).Select(ResourceName.OfNode).Chunk(RemovedAtOnce))
+        {
+            var over = new List<(string Name, int Version)>();
+            foreach (string[] some in names.Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
+            {
+                // Allow for clock lag, so that the document is obsolete for every instance.
+                var apart = (long)SharedClock.MaxLead.TotalMilliseconds;
+                (long now, long wall) = (sharedClock.Now - apart, sharedClock.WallMs - apart);
+                over.AddRange(
+                    (await store.ReadAsync((client, token) => ReadAsync(client, some, page: null, token).AsTask(), cancellationToken))
+                        .Where(one => one.Document.CanBeTrusted && isOver(one.Document.Content, now, wall))
+                        .Select(one => (one.Name, one.Document.Version!.Value))
+                );
+            }
+
+            await RemoveAsync(over, cancellationToken);
+        }
+    }
+
+    private async Task RemoveAsync(List<(string Name, int Version)> over, CancellationToken cancellationToken)
+    {
+        while (over.Count > 0)
+        {
+            AtomicWrite write = new AtomicWrite(_path).Touch(_path, kind.DirectoryData);
+            over.ForEach(one => write.Delete(PathOf(one.Name), one.Version));
+            CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
+            await Task.Delay(s_removalPause, clock, cancellationToken);
+            if (result.FailedIndex < 1)
+            {
+                return;
+            }
+
+            // That document was changed in the meantime. Retry without it.
+            over.RemoveAt(result.FailedIndex - 1);
+        }
+    }
+
+    private DocumentWriter<T, TOutcome> WriterOf(string name)
+    {
+        if (_writers.TryGetValue(name, out DocumentWriter<T, TOutcome>? writer))
+        {
+            return writer;
+        }
+
+        if (Interlocked.Increment(ref _writersCreated) % MaxIdleWriters == 0)
+        {
+            foreach (KeyValuePair<string, DocumentWriter<T, TOutcome>> idle in _writers.Where(one => one.Value.IsIdle))
+            {
+                // A request that has just obtained this writer is still served correctly: version checks order it like another instance.
+                _writers.TryRemove(idle);
+            }
+        }
+
+        return _writers.GetOrAdd(name, _ => new DocumentWriter<T, TOutcome>(
+            kind,
+            PathOf(name),
+            store,
+            reads,
+            pipelines,
+            instances,
+            clock,
+            _optimisticCreate
+        ));
+    }
+
+    private async ValueTask<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAsync(
+        ZooKeeperClient client,
+        string[] names,
+        ListPage? page,
+        CancellationToken cancellationToken
+    ) => Found(names, await client.ReadAsync(BatchOf(names), cancellationToken), withRemoved: false, page);
+
+    private ReadBatch BatchOf(string[] names) => names.Aggregate(new ReadBatch(), (batch, name) => batch.GetData(PathOf(name)));
+
+    /// <summary>Parses the znodes of a batch. Unreadable ones are left out of the result, logged, and reported to the page.</summary>
+    private List<(string Name, DocumentNode<T> Document)> Found(string[] names, ReadBatchResult read, bool withRemoved, ListPage? page)
+    {
+        List<(string Name, DocumentNode<T> Document)> found = [];
+        foreach ((int index, string name) in names.Index().Where(name => read.Error(name.Index) == ErrorCode.Ok))
+        {
+            if (kind.TryParse(read.Data(index)) is not { } document)
+            {
+                string error = kind.ErrorOf(read.Data(index)!);
+                unreadable.Report(PathOf(name), error);
+                page?.AddUnreadable(name, error);
+            }
+            else if (withRemoved || !kind.IsVacant(document.Content))
+            {
+                found.Add((name, document));
+            }
+        }
+
+        return found;
+    }
+}

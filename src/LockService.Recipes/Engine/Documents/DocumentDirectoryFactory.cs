@@ -1,0 +1,26 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>Creates the <see cref="DocumentDirectory{T, TOutcome}"/> in which a recipe keeps its documents.</summary>
+internal sealed class DocumentDirectoryFactory(
+    IdempotentRequests idempotency,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    InstanceCount instances,
+    UnreadableLog unreadable,
+    SharedClock sharedClock,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    /// <summary>
+    /// Call this once per kind. A second directory would have its own writers, which would conflict with those of the first.
+    /// </summary>
+    internal DocumentDirectory<T, TOutcome> Create<T, TOutcome>(DocumentKind<T, TOutcome> kind) =>
+        new(kind, idempotency, store, reads, pipelines, instances, unreadable, sharedClock, options, clock);
+}

@@ -1,0 +1,136 @@
+using System.Text;
+using System.Text.Json.Serialization.Metadata;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>Defines a kind of document: its directory, its serialization and its lifecycle.</summary>
+/// <typeparam name="T">The content. Null means that the document does not exist.</typeparam>
+/// <typeparam name="TOutcome">The outcome of a change, which is returned to the caller and stored in idempotency records.</typeparam>
+/// <param name="Name">The name of the kind's directory below the root.</param>
+/// <param name="Read">Parses a znode's data; returns null if it is not valid for this kind.</param>
+/// <param name="Write">Serializes non-null content. The result must not be empty, because empty data is a tombstone.</param>
+/// <param name="Outcomes">The JSON serialization of outcomes.</param>
+internal sealed record DocumentKind<T, TOutcome>(
+    string Name,
+    Func<ReadOnlyMemory<byte>, T> Read,
+    Func<T, ReadOnlyMemory<byte>> Write,
+    JsonTypeInfo<TOutcome> Outcomes
+)
+{
+    /// <summary>
+    /// Whether content is equivalent to a missing document, so that its znode is treated as a tombstone. Default: only null is.
+    /// </summary>
+    internal Func<T, bool> IsVacant { get; init; } = static content => content is null;
+
+    /// <summary>The maximum number of documents to read in one request. Unlimited by default, which suits small documents.</summary>
+    internal int ReadAtOnce { get; init; } = int.MaxValue;
+
+    /// <summary>
+    /// Whether a document has expired and can be deleted, given its content, the <see cref="SharedClock"/> time and the wall clock time.
+    /// Null, the default, if documents never expire.
+    /// </summary>
+    internal Func<T, long, long, bool>? IsObsolete { get; init; }
+
+    /// <summary>
+    /// Manages the document's child znodes; null if it has none. A document with children is deleted without a tombstone.
+    /// </summary>
+    internal DependentNodes<T>? Dependents { get; init; }
+
+    /// <summary>
+    /// The quota class of a write to an existing document without <see cref="Dependents"/>. The default suits documents that hold a
+    /// client's value. Kinds whose documents hold state that the service maintains use <see cref="QuotaClass.Existing"/>.
+    /// </summary>
+    internal QuotaClass UpdateClass { get; init; } = QuotaClass.Data;
+
+    /// <summary>The data of the kind's directory znode.</summary>
+    internal byte[] DirectoryData { get; } = Encoding.ASCII.GetBytes(Name);
+
+    /// <summary>Creates the kind's directory if it is missing. Safe to retry.</summary>
+    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
+        NodeTree.EnsureAsync(client, path[..path.LastIndexOf('/')], DirectoryData, cancellationToken);
+
+    /// <summary>The znodes to read before a change: the document, and also its directory if the directory's version is checked.</summary>
+    internal string[] NodesOf(string path) => IsObsolete is null ? [path] : [path, path[..path.LastIndexOf('/')]];
+
+    /// <summary>Whether content needs a znode.</summary>
+    internal bool HasNode(T content) => Dependents is null ? content is not null : !IsVacant(content);
+
+    /// <summary>Adds the operations that replace or remove a document, conditional on the version that was read.</summary>
+    internal void AddChangeTo(AtomicWrite write, string path, DocumentNode<T> before, T after)
+    {
+        if (Dependents is null)
+        {
+            ReadOnlyMemory<byte> data = after is null ? default : Write(after);
+            bool mayGrow = data.Length > AtomicWrite.AssumedPreviousBytes && before.Content is not null;
+            using AtomicWrite.ChargeScope charge = write.ChargeAs(before.Content is null ? QuotaClass.Data : UpdateClass);
+            before.AddChangeTo(write, data, path, previousBytes: mayGrow ? Write(before.Content).Length : 0);
+        }
+        else if (!HasNode(after))
+        {
+            Dependents.AddTo(write, path, before.Content, after);
+            before.AddRemovalTo(write, path);
+        }
+        else
+        {
+            // Every release rewrites the document, so a rewrite is exempt. Dependents.AddTo declares what is new in it.
+            QuotaClass quotaClass = before.Version is null ? QuotaClass.Lease : QuotaClass.Exempt;
+            using (write.ChargeTo(Dependents.AccountOf(after) ?? write.Account, quotaClass))
+            {
+                _ = before.Version is { } version
+                    ? write.SetData(path, Write(after), version)
+                    : write.Create(path, Write(after), CreateMode.Persistent);
+            }
+
+            Dependents.AddTo(write, path, before.Content, after);
+        }
+    }
+
+    /// <summary>The state of the document after a committed write.</summary>
+    internal DocumentNode<T> After(DocumentNode<T> before, T after, CommitResult written) =>
+        Dependents is null ? before.After(after, written)
+        : !HasNode(after) ? default
+        : new(Dependents.ApplyZxid(after, written.Zxid), before.Version + 1 ?? 0, written.Zxid, written.CommittedAtMs);
+
+    /// <summary>Parses the znodes named by <see cref="NodesOf"/>.</summary>
+    /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>
+    internal DocumentNode<T> Parse(IReadOnlyList<NodeData?> nodes) =>
+        Parse(nodes[0]) with
+        {
+            DirectoryVersion = nodes.Count > 1 ? nodes[1]?.Stat.Version : null,
+        };
+
+    /// <returns>Null if the znode does not contain a document of this kind.</returns>
+    internal DocumentNode<T>? TryParse(NodeData? node)
+    {
+        if (node is null)
+        {
+            return default(DocumentNode<T>);
+        }
+
+        T content = node.Data.IsEmpty ? default! : Read(node.Data);
+        return IsForeign(node) || (content is null && !node.Data.IsEmpty)
+            ? null
+            : new DocumentNode<T>(
+                Dependents is null ? content : Dependents.ApplyZxid(content, node.Stat.ModifiedZxid),
+                node.Stat.Version,
+                node.Stat.ModifiedZxid,
+                node.Stat.ModifiedAt
+            );
+    }
+
+    /// <exception cref="WrongKindException">The znode does not contain a document of this kind.</exception>
+    internal DocumentNode<T> Parse(NodeData? node) => TryParse(node) ?? throw new WrongKindException(ErrorOf(node!));
+
+    /// <summary>Whether a znode has children although documents of this kind have none. It then belongs to another program.</summary>
+    internal bool IsForeign(NodeData node) => node.Stat.ChildCount > 0 && Dependents is null;
+
+    /// <summary>Explains why <see cref="TryParse"/> rejected a znode.</summary>
+    internal string ErrorOf(NodeData node) =>
+        IsForeign(node)
+            ? $"The znode in '{Name}' has children, so it belongs to another program. Use another name, or delete it in ZooKeeper."
+            : WrongKindException.UnreadableData(Name);
+}

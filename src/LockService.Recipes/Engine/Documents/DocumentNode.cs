@@ -1,0 +1,76 @@
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>A document's content together with the znode version at which it was read or written.</summary>
+/// <param name="Content">
+/// Null if the znode is missing or empty. An empty znode is a tombstone, or a counter that kazoo has created but not yet set.
+/// </param>
+/// <param name="Version">The znode's version; null if the znode does not exist.</param>
+/// <param name="Zxid">
+/// The zxid of the last change. Null if the znode does not exist, or if an earlier change in the same write has modified the content, so
+/// that no precondition can match it.
+/// </param>
+/// <param name="ModifiedAtMs">
+/// The time of the last change in Unix milliseconds, on the wall clock of ZooKeeper's leader. Informational only.
+/// </param>
+internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Zxid, long ModifiedAtMs)
+{
+    /// <summary>
+    /// The last usable version after the counter wraps around. The next would be -1, which ZooKeeper treats as "any version".
+    /// </summary>
+    private const int LastVersion = -2;
+
+    /// <summary>
+    /// The version that disables ZooKeeper's version check. Only a client that bypasses the service can leave a znode at it.
+    /// </summary>
+    private const int AnyVersion = -1;
+
+    /// <summary>
+    /// The version of the parent directory at the time of the read, for kinds that delete documents without a tombstone
+    /// (<see cref="DocumentKind{T, TOutcome}.IsObsolete"/>); otherwise null. A re-created znode restarts at version 0 (the ABA problem), so
+    /// every deletion increments the directory's version, and every write checks it.
+    /// </summary>
+    internal int? DirectoryVersion { get; init; }
+
+    /// <summary>Whether a version check alone can validate this state, so that it may be cached.</summary>
+    internal bool CanBeTrusted => Version is not (null or AnyVersion);
+
+    /// <summary>Adds a write of new data (empty for a tombstone), conditional on the version that was read.</summary>
+    internal AtomicWrite AddChangeTo(AtomicWrite write, ReadOnlyMemory<byte> data, string path, int previousBytes = 0) =>
+        Version switch
+        {
+            null => write.Create(path, data, CreateMode.Persistent),
+            // Starting again at 0 needs no tombstone: no instance still knows a version from 4 billion changes ago.
+            LastVersion when data.IsEmpty => write.Delete(path, LastVersion),
+            LastVersion => AddRecreationTo(write, data, path),
+            { } version => AddConditionTo(write, path).SetData(path, data, version, previousBytes),
+        };
+
+    /// <summary>Adds the deletion of the znode, conditional on the version that was read.</summary>
+    internal void AddRemovalTo(AtomicWrite write, string path) =>
+        _ = Version == AnyVersion ? write.SetData(path, default, AnyVersion).Delete(path, 0) : write.Delete(path, Version!.Value);
+
+    /// <summary>Adds a check that the document is unchanged.</summary>
+    internal AtomicWrite AddCheckTo(AtomicWrite write, string path) => AddConditionTo(write, path).Check(path, Version!.Value);
+
+    /// <summary>The state after the write from <see cref="AddChangeTo"/> has committed.</summary>
+    internal DocumentNode<T> After(T content, CommitResult written) =>
+        Version switch
+        {
+            null or LastVersion when content is null => default,
+            null or LastVersion => new(content, 0, written.Zxid, written.CommittedAtMs) { DirectoryVersion = DirectoryVersion },
+            { } version => new(content, version + 1, written.Zxid, written.CommittedAtMs) { DirectoryVersion = DirectoryVersion },
+        };
+
+    /// <summary>Restarts the versions at 0. That adds no name, so a full store must not reject it.</summary>
+    private static AtomicWrite AddRecreationTo(AtomicWrite write, ReadOnlyMemory<byte> data, string path)
+    {
+        using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Exempt);
+        return write.Delete(path, LastVersion).Create(path, data, CreateMode.Persistent);
+    }
+
+    private AtomicWrite AddConditionTo(AtomicWrite write, string path) =>
+        DirectoryVersion is { } directoryVersion ? write.Check(path[..path.LastIndexOf('/')], directoryVersion) : write;
+}

@@ -1,0 +1,149 @@
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>A document that a transaction reads or changes.</summary>
+internal sealed class DocumentParticipant<T, TOutcome>(
+    DocumentKind<T, TOutcome> kind,
+    string path,
+    StoreReader store,
+    TimeProvider clock,
+    Func<DocumentWriter<T, TOutcome>> findWriter
+) : TransactionParticipant(path)
+{
+    private DocumentWriter<T, TOutcome> _writer = null!;
+    private DocumentNode<T> _read;
+    private T _written = default!;
+    private bool _isChanged;
+    private bool _isUsed;
+    private long? _sentAt;
+
+    /// <summary>The state of the document, including earlier changes in this transaction.</summary>
+    internal DocumentNode<T> Current { get; private set; }
+
+    internal override IReadOnlyList<string> Nodes { get; } = kind.NodesOf(path);
+
+    /// <summary>If true, the document is always read, even if this instance knows the state that its last write left.</summary>
+    internal bool IgnoresCache { get; set; }
+
+    internal override bool IsUsed => _isUsed;
+
+    internal override ExclusiveAccess? RequestExclusiveAccess()
+    {
+        _writer = findWriter();
+        return _writer.RequestExclusiveAccess();
+    }
+
+    /// <summary>Stages a change on top of the earlier changes in this transaction. Nothing is written yet.</summary>
+    /// <returns>The change's decision.</returns>
+    internal Decision<T, TOutcome> Apply(Func<DocumentNode<T>, Decision<T, TOutcome>> change)
+    {
+        Decision<T, TOutcome> applied = change(Read());
+        if (applied.IsEffective)
+        {
+            (_isChanged, Current) = (true, Current with { Content = applied.Content, Zxid = null });
+        }
+
+        return applied;
+    }
+
+    /// <summary>Returns <see cref="Current"/>, and makes the transaction conditional on the document's version.</summary>
+    internal DocumentNode<T> Read()
+    {
+        _isUsed = true;
+        return Current;
+    }
+
+    internal override bool TryLoadCached()
+    {
+        if (IgnoresCache || _writer.TakeCached() is not { } known)
+        {
+            return false;
+        }
+
+        Load(known);
+        return true;
+    }
+
+    internal override Task YieldTurnAsync() => _writer.Turns.YieldAsync().AsTask();
+
+    internal override void AddTurnNotice(AtomicWrite write, TimeSpan pause) => kind.Dependents?.AddTurnNotice(write, Resource, pause);
+
+    internal override Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        if (_sentAt is not null)
+        {
+            _writer.Turns.OnConflict();
+        }
+
+        // Cache the state, so that the writer can use it if this transaction writes nothing.
+        Load(kind.Parse(nodes));
+        _writer.Cache(_read);
+        return Task.CompletedTask;
+    }
+
+    internal override void AddTo(AtomicWrite write)
+    {
+        _sentAt = clock.GetTimestamp();
+        if (_isChanged && (_read.Version is not null || kind.HasNode(Current.Content)))
+        {
+            _written = kind.Dependents is { } dependents ? dependents.PrepareWrite(Current.Content) : Current.Content;
+            kind.AddChangeTo(write, Resource, _read, _written);
+        }
+        else if (_read.Version is not null)
+        {
+            _written = _read.Content;
+            _read.AddCheckTo(write, Resource);
+            if (_written is not null)
+            {
+                // The version alone would not detect a deleted and re-created znode, so also check a child.
+                kind.Dependents?.AddTo(write, Resource, _written, _written);
+            }
+        }
+        else
+        {
+            // ZooKeeper cannot check that a znode is absent. Creating and deleting it has the same effect.
+            write.Create(Resource, default, CreateMode.Persistent).Delete(Resource, -1);
+        }
+    }
+
+    internal override void OnCommitted(CommitResult written)
+    {
+        _writer.Turns.OnCommitted(_sentAt!.Value);
+        _writer.Cache(_isChanged ? kind.After(_read, _written, written) : _read);
+        OnLateCommit(written);
+    }
+
+    /// <summary>A grant to a waiter on this instance triggers no watch event, so this call is the waiter's only notification.</summary>
+    internal override void OnLateCommit(CommitResult written)
+    {
+        if (_isChanged)
+        {
+            kind.Dependents?.OnCommitted(Resource, _read.Content, _written, written);
+        }
+    }
+
+    internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
+    {
+        string failed = write.Operations[rejection.FailedIndex].Path;
+        return kind.Dependents is { } dependents && failed != Resource
+            ? dependents.ResolveConflictAsync(Resource, write, rejection, _written, deadline)
+            : store.ReadAsync((client, token) => kind.EnsureParentAsync(client, Resource, token), deadline);
+    }
+
+    private void Load(DocumentNode<T> document)
+    {
+        _read = Current = document;
+        if (kind.Dependents is { } dependents)
+        {
+            Current = document with { Content = dependents.Refresh(document.Content) };
+        }
+
+        _isChanged = _isUsed = false;
+    }
+}

@@ -1,0 +1,339 @@
+using System.Diagnostics;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Documents;
+
+/// <summary>Applies this instance's changes to one document, in arrival order.</summary>
+/// <remarks>
+/// <para>
+/// One write is in flight at a time. Changes that arrive meanwhile are folded into the next write, which makes a hot document fast and
+/// conflicts between instances rare. Each write is conditional on the version that it is based on; after a conflict the document is read
+/// again and the changes are applied again, until their deadlines pass.
+/// </para>
+/// <para>
+/// Threading: the batching loop owns the current batch, unless a transaction has exclusive access. The cache is the only state that other
+/// threads touch. Invariant: no change is rejected on cached state, because a rejection has no version check that would expose staleness.
+/// </para>
+/// <para><paramref name="optimisticCreate"/> is null if an uncached document must always be read first.</para>
+/// </remarks>
+internal sealed class DocumentWriter<T, TOutcome>(
+    DocumentKind<T, TOutcome> kind,
+    string path,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    InstanceCount instances,
+    TimeProvider clock,
+    OptimisticCreate? optimisticCreate
+) : BatchingQueue<DocumentChange<T, TOutcome>>(MaxWaiting)
+{
+    /// <summary>The limit on queued changes, including cancelled ones that have not been removed yet.</summary>
+    private const int MaxWaiting = 20_000;
+
+    /// <summary>The maximum number of changes in one write, which bounds the time to apply them.</summary>
+    private const int MaxBatchSize = 2_000;
+
+    /// <summary>
+    /// The maximum number of changes with an idempotency record in one write. Each adds an operation, and a commit batch holds 200.
+    /// </summary>
+    private const int MaxRecords = 150;
+
+    /// <summary>
+    /// How long a cached state may be used without a read. Version checks and tombstones make the cache safe, except against a client that
+    /// bypasses the service and re-creates the znode. This lifetime bounds that risk.
+    /// </summary>
+    private static readonly TimeSpan s_cacheLifetime = TimeSpan.FromSeconds(10);
+
+    private const int ConflictsBeforeAsking = 3;
+
+    /// <summary>The longest time that a delayable change waits to share a write with a release.</summary>
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromMilliseconds(50);
+
+    private CachedDocument? _cached = optimisticCreate is { IsEnabled: true } ? new(default, clock.GetTimestamp()) : null;
+
+    /// <summary>The fairness state of this document, which transactions with exclusive access also use.</summary>
+    internal TurnTaking Turns { get; } = kind.Dependents is null ? TurnTaking.Periodic(instances, clock) : TurnTaking.OnRequest(clock);
+
+    protected override int CountFitting(Queue<DocumentChange<T, TOutcome>> waiting)
+    {
+        int count = 0;
+        int records = 0;
+        foreach (DocumentChange<T, TOutcome> change in waiting)
+        {
+            count++;
+            records += change.Record is null ? 0 : 1;
+            if (change.EndsWrite || count == (kind.Dependents is null ? MaxBatchSize : MaxRecords) || records == MaxRecords)
+            {
+                break;
+            }
+        }
+
+        return count;
+    }
+
+    /// <summary>Applies the current batch in as few writes as possible, and retries after version conflicts.</summary>
+    protected override async Task ProcessBatchAsync()
+    {
+        bool hasCollected = false;
+        var retry = new ConflictRetry(pipelines, clock, ConflictsBeforeAsking);
+        while (RemoveCompleted())
+        {
+            // The changes are in order of arrival, so the first one has the earliest deadline.
+            Deadline deadline = CurrentBatch[0].Deadline;
+            DocumentNode<T>? known = TakeCached();
+            if (
+                !hasCollected
+                && known is { } seen
+                && kind.Dependents?.IsAboutToChange(path, seen.Content) == true
+                && CurrentBatch.TrueForAll(change => change.MayBeDelayed)
+            )
+            {
+                // These changes only join a queue, and a release is expected soon. Writing now would delay it or conflict with it.
+                hasCollected = true;
+                Cache(seen);
+                await CollectAsync(s_maxDelay, clock);
+                continue;
+            }
+
+            if (known is not null && await Turns.YieldAsync())
+            {
+                // No sync is needed: the server that delivered the end of the turn has already applied that instance's write.
+                known = await ReadAsync(latest: false, deadline);
+            }
+
+            DocumentNode<T> present = known ?? await ReadAsync(latest: retry.Conflicts == 0 || kind.Dependents is null, deadline);
+            (List<DocumentChange<T, TOutcome>> applied, T content) = ApplyTo(present);
+            bool changed = applied.Exists(static change => change.IsEffective);
+            if (!changed && known is not null)
+            {
+                // Every change was rejected against cached state. With nothing to write, no version check would catch a stale cache, so
+                // re-read the znode and decide again.
+                continue;
+            }
+
+            AtomicWrite? write = BuildWrite(present, content, applied);
+            if (write is not null && retry.HasAsked)
+            {
+                kind.Dependents?.AddTurnNotice(write, path, TimeSpan.Zero);
+            }
+
+            long began = clock.GetTimestamp();
+            CommitResult? written;
+            try
+            {
+                written = write is null ? null : await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+            }
+            catch (QuotaExceededException e)
+            {
+                // A write built on cached state may create a document that exists by now. In that case, read it and decide again.
+                if (known is null)
+                {
+                    RejectOrIsolate(applied, e);
+                }
+
+                continue;
+            }
+
+            if (written is null or { Committed: true })
+            {
+                Debug.Assert(changed || known is null, "A rejection must not rest on cached state.");
+                if (written is not null)
+                {
+                    Turns.OnCommitted(began);
+                }
+
+                Cache(written is not null && changed ? kind.After(present, content, written) : present);
+                if (written is not null)
+                {
+                    kind.Dependents?.OnCommitted(path, present.Content, content, written);
+                }
+
+                foreach (DocumentChange<T, TOutcome> change in applied)
+                {
+                    change.Complete(written);
+                }
+
+                continue;
+            }
+
+            if (written.Part is not null && CurrentBatch.Find(change => change.Record == written.Part) is { } repeated)
+            {
+                // The idempotency record already exists, so the request replays its recorded outcome.
+                repeated.Complete(null);
+                continue;
+            }
+
+            await retry.AfterConflictAsync(
+                path,
+                clock.GetElapsedTime(began),
+                (request, pause) => kind.Dependents?.AddTurnNotice(request, path, pause),
+                (request, failure) => kind.Dependents!.ResolveConflictAsync(path, request, failure, content, deadline),
+                deadline,
+                isUrgent: kind.Dependents?.IsUrgent(content) == true
+            );
+            await RecoverAsync(write!, written, present, content, deadline);
+        }
+    }
+
+    protected override bool IsUrgent(DocumentChange<T, TOutcome> change) => !change.MayBeDelayed;
+
+    protected override void Fail(Exception failure) => CurrentBatch.ForEach(change => change.TrySetException(failure));
+
+    /// <summary>
+    /// Removes and returns the cached state. The caller puts the new state back with <see cref="Cache"/> after its write; if it fails to,
+    /// the next change reads the znode.
+    /// </summary>
+    /// <returns>Null if nothing is cached or the entry has expired.</returns>
+    internal DocumentNode<T>? TakeCached()
+    {
+        CachedDocument? known = Interlocked.Exchange(ref _cached, null);
+        return known is not null && clock.GetElapsedTime(known.At) < s_cacheLifetime ? known.Document : null;
+    }
+
+    /// <summary>Caches the state of the document after a read or a write.</summary>
+    internal void Cache(DocumentNode<T> document) =>
+        Volatile.Write(
+            ref _cached,
+            document.CanBeTrusted || (kind.Dependents is not null && document.Version is null) ? new(document, clock.GetTimestamp()) : null
+        );
+
+    /// <summary>Replaces the cached state with a newer state that was read elsewhere.</summary>
+    internal void CacheIfNewer(DocumentNode<T> document)
+    {
+        if (Volatile.Read(ref _cached) is { } known && document.CanBeTrusted && known.Document.Zxid < document.Zxid)
+        {
+            Interlocked.CompareExchange(ref _cached, new CachedDocument(document, clock.GetTimestamp()), known);
+        }
+    }
+
+    /// <summary>
+    /// Handles a write that a quota has rejected. A shared write may also contain a release, or the changes of accounts that are within
+    /// their share. So the rejected account's changes are retried one by one, and only a change that is rejected on its own fails.
+    /// </summary>
+    private static void RejectOrIsolate(List<DocumentChange<T, TOutcome>> applied, QuotaExceededException rejection)
+    {
+        if (applied is [var only])
+        {
+            only.TrySetException(rejection);
+            return;
+        }
+
+        List<DocumentChange<T, TOutcome>> suspects = applied.FindAll(change => change.Account == rejection.Account);
+        (suspects.Count > 0 ? suspects : applied).ForEach(change => change.IsIsolated = true);
+    }
+
+    /// <returns>Whether any change in the batch is still pending.</returns>
+    private bool RemoveCompleted()
+    {
+        long now = clock.GetTimestamp();
+        foreach (DocumentChange<T, TOutcome> change in CurrentBatch)
+        {
+            _ = now >= change.Deadline.Timestamp && change.TrySetException(StoreUnavailableException.Overtaken());
+        }
+
+        CurrentBatch.RemoveAll(static change => change.Task.IsCompleted);
+        return CurrentBatch.Count > 0;
+    }
+
+    /// <returns>The changes that fit in one write, and the content after them.</returns>
+    private (List<DocumentChange<T, TOutcome>> Applied, T Content) ApplyTo(DocumentNode<T> document)
+    {
+        var applied = new List<DocumentChange<T, TOutcome>>();
+        if (kind.Dependents is { } dependents)
+        {
+            document = document with { Content = dependents.Refresh(document.Content) };
+        }
+
+        foreach (DocumentChange<T, TOutcome> change in CurrentBatch)
+        {
+            if (change.IsIsolated && applied.Count > 0)
+            {
+                break;
+            }
+
+            document = change.ApplyTo(document);
+            applied.Add(change);
+            if (change.EndsWrite || change.IsIsolated)
+            {
+                break;
+            }
+        }
+
+        return (applied, kind.Dependents is null ? document.Content : kind.Dependents.PrepareWrite(document.Content));
+    }
+
+    /// <returns>Null if there is nothing to change.</returns>
+    private AtomicWrite? BuildWrite(DocumentNode<T> present, T content, List<DocumentChange<T, TOutcome>> applied)
+    {
+        // The first change pays for creating the document, and the last one for rewriting it.
+        DocumentChange<T, TOutcome>? payer = present.Version is null
+            ? applied.Find(static change => change.IsEffective)
+            : applied.FindLast(static change => change.IsEffective);
+        var write = new AtomicWrite(path, payer?.Account)
+        {
+            IsExempt = applied.TrueForAll(static change => change.IsExempt),
+            OnLateCommit = kind.Dependents is { } dependents ? late => dependents.OnCommitted(path, present.Content, content, late) : null,
+        };
+        if (applied.Exists(static change => change.IsEffective) && (present.Version is not null || kind.HasNode(content)))
+        {
+            kind.AddChangeTo(write, path, present, content);
+        }
+
+        foreach (DocumentChange<T, TOutcome> change in applied)
+        {
+            if (change.HasExtraOperations)
+            {
+                change.AddExtraOperationsTo(write, kind);
+            }
+        }
+
+        return write.Operations.Count == 0 ? null : write;
+    }
+
+    private async Task RecoverAsync(AtomicWrite write, CommitResult rejection, DocumentNode<T> present, T content, Deadline deadline)
+    {
+        if (
+            kind.Dependents is { } dependents
+            && write.Operations[rejection.FailedIndex].Path != path
+            && rejection.Error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty
+        )
+        {
+            await dependents.ResolveConflictAsync(path, write, rejection, content, deadline);
+            return;
+        }
+
+        optimisticCreate?.RecordConflict(rejection.Error == ErrorCode.NodeExists);
+        switch (rejection.Error)
+        {
+            case ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NotEmpty:
+            case ErrorCode.NoNode when present.Version is not null:
+                // Another writer changed, created or deleted the znode, or added a child. The next attempt reads it again.
+                Turns.OnConflict();
+                return;
+            case ErrorCode.NoNode:
+                await store.ReadAsync(EnsureParentAsync, deadline);
+                return;
+            default:
+                throw new StoreUnavailableException($"ZooKeeper rejected a write to {kind.Name}: {rejection.Error}.");
+        }
+    }
+
+    private Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
+        kind.EnsureParentAsync(client, path, cancellationToken);
+
+    /// <summary>
+    /// Reads the document. After a conflict, the server that reported it has the conflicting write, so a sync is optional. It may lack
+    /// later writes, though, so a writer that cannot request a turn syncs anyway to avoid another conflict.
+    /// </summary>
+    private async Task<DocumentNode<T>> ReadAsync(bool latest, Deadline deadline) =>
+        kind.Parse(await store.ReadAsync((client, token) => reads.GetDataAsync(client, kind.NodesOf(path), latest, token), deadline));
+
+    /// <param name="Document">The cached state.</param>
+    /// <param name="At">When it was cached, as a monotonic timestamp.</param>
+    private sealed record CachedDocument(DocumentNode<T> Document, long At);
+}

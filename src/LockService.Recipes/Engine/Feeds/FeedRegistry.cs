@@ -1,0 +1,210 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Engine.Feeds;
+
+/// <summary>
+/// Shares one feed per directory among the listeners on this instance. A feed outlives its last listener by a minute, so that a client that
+/// reconnects can resume its stream.
+/// </summary>
+/// <remarks>
+/// The number of listeners is limited to <see cref="CoordinationOptions.MaxWaiters"/>, because each holds a connection and may cause a
+/// ZooKeeper watch. Thread-safe.
+/// </remarks>
+internal sealed class FeedRegistry<TEvent>(
+    SessionKeeper sessions,
+    BatchedReads reads,
+    InstanceLifetime lifetime,
+    CoordinationOptions options,
+    TimeProvider clock,
+    ILogger<FeedRegistry<TEvent>> logger
+) : IAsyncDisposable
+    where TEvent : CoordinationEvent
+{
+    private static readonly TimeSpan s_linger = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Entry> _entries = [];
+    private int _listeners;
+
+    private bool IsDraining => lifetime.Draining.IsCancellationRequested;
+
+    /// <summary>Adds a listener to a directory's feed, starting the feed if necessary. Dispose the result to stop listening.</summary>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal async Task<Listener> ListenAsync(string directory, Func<Feed<TEvent>> newFeed, CancellationToken cancellationToken)
+    {
+        Listener listener = Listen(directory, newFeed);
+        try
+        {
+            await listener.Feed.Live.WaitAsync(options.StoreDeadline, clock, cancellationToken);
+            return listener;
+        }
+        catch (Exception e)
+        {
+            listener.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            throw e is TimeoutException or OperationCanceledException
+                ? new StoreUnavailableException("ZooKeeper did not respond in time.", e)
+                : e;
+        }
+    }
+
+    /// <summary>
+    /// Reads a state, and reads it again after every event in the directory, until it satisfies a predicate or the timeout elapses.
+    /// </summary>
+    /// <returns>The state that was read last.</returns>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    internal async Task<T> WaitUntilAsync<T>(
+        string directory,
+        Func<Feed<TEvent>> newFeed,
+        Func<CancellationToken, Task<T>> read,
+        Func<T, bool> isWanted,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    )
+    {
+        Deadline deadline = Deadline.After(wait, clock);
+        T state = await read(cancellationToken);
+        if (isWanted(state) || deadline.HasPassed(clock))
+        {
+            return state;
+        }
+
+        using Listener listener = await ListenAsync(directory, newFeed, cancellationToken);
+
+        while (true)
+        {
+            long position = listener.Feed.Log.End;
+            state = await read(cancellationToken);
+            if (isWanted(state) || deadline.HasPassed(clock))
+            {
+                return state;
+            }
+
+            (IReadOnlyList<TEvent>? events, Task grown) = listener.Feed.Log.ReadAfter(position);
+            if (events is { Count: 0 })
+            {
+                await WaitAsync(grown, deadline.Remaining(clock), cancellationToken);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            if (IsDraining)
+            {
+                throw new DrainingException();
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Entry[] entries;
+        lock (_gate)
+        {
+            entries = [.. _entries.Values];
+            _entries.Clear();
+        }
+
+        foreach (Entry entry in entries)
+        {
+            await entry.Feed.DisposeAsync();
+        }
+    }
+
+    private async Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.Draining);
+        await task.WaitAsync(timeout, clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Listener Listen(string directory, Func<Feed<TEvent>> newFeed)
+    {
+        lock (_gate)
+        {
+            if (_listeners == options.MaxWaiters)
+            {
+                throw new TooManyWaitersException(options.MaxWaiters);
+            }
+
+            _listeners++;
+            if (!_entries.TryGetValue(directory, out Entry? entry))
+            {
+                _entries.Add(directory, entry = new Entry(newFeed()));
+                entry.Feed.Start(sessions, reads, clock, logger);
+            }
+
+            entry.Listeners++;
+            return new Listener(this, directory, entry.Feed);
+        }
+    }
+
+    private void Leave(string directory)
+    {
+        lock (_gate)
+        {
+            _listeners--;
+            if (_entries.TryGetValue(directory, out Entry? entry) && --entry.Listeners == 0)
+            {
+                _ = CloseLaterAsync(directory, entry, ++entry.Departures);
+            }
+        }
+    }
+
+    private async Task CloseLaterAsync(string directory, Entry entry, int departure)
+    {
+        await Task.Delay(s_linger, clock, lifetime.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            // During shutdown, DisposeAsync closes the remaining feeds.
+            if (
+                lifetime.Draining.IsCancellationRequested
+                || entry.Listeners > 0
+                || entry.Departures != departure
+                || !_entries.Remove(directory)
+            )
+            {
+                return;
+            }
+        }
+
+        await entry.Feed.DisposeAsync();
+    }
+
+    /// <summary>A listener to one feed.</summary>
+    internal sealed class Listener(FeedRegistry<TEvent> feeds, string directory, Feed<TEvent> feed) : IDisposable
+    {
+        private int _left;
+
+        internal Feed<TEvent> Feed => feed;
+
+        /// <summary>Whether the instance is shutting down.</summary>
+        internal bool IsDraining => feeds.IsDraining;
+
+        /// <summary>
+        /// Waits for a task, but no longer than the timeout, the cancellation or the start of the shutdown. Never throws.
+        /// </summary>
+        internal Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken) =>
+            feeds.WaitAsync(task, timeout, cancellationToken);
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _left, 1) == 0)
+            {
+                feeds.Leave(directory);
+            }
+        }
+    }
+
+    private sealed class Entry(Feed<TEvent> feed)
+    {
+        internal Feed<TEvent> Feed => feed;
+
+        internal int Listeners { get; set; }
+
+        internal int Departures { get; set; }
+    }
+}

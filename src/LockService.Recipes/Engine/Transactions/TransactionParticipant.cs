@@ -1,0 +1,58 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Transactions;
+
+/// <summary>One resource that a transaction reads or changes.</summary>
+/// <remarks>
+/// In each attempt, <see cref="TransactionRunner"/> loads the participant, runs the decision, and calls <see cref="AddTo"/>. It then calls
+/// <see cref="OnCommitted"/>, or <see cref="RecoverAsync"/> before the next attempt. A participant is not thread-safe.
+/// </remarks>
+/// <param name="resource">The resource's path. Exclusive access is taken in path order, which prevents deadlocks.</param>
+internal abstract class TransactionParticipant(string resource)
+{
+    internal string Resource => resource;
+
+    /// <summary>The paths of the znodes to load. All participants' znodes are read in one consistent snapshot.</summary>
+    internal virtual IReadOnlyList<string> Nodes => [];
+
+    /// <summary>Whether the current decision depends on this resource. If not, the write leaves it out.</summary>
+    internal virtual bool IsUsed => true;
+
+    /// <summary>Whether a rejection on the first attempt may rest on cached state, and must therefore be confirmed by a read.</summary>
+    internal virtual bool MayBeStale => true;
+
+    /// <summary>Queues behind this instance's other writes to the resource. Returns null if they need not be serialized.</summary>
+    internal virtual ExclusiveAccess? RequestExclusiveAccess() => null;
+
+    /// <summary>Loads the state that this instance cached after its last read or write, which saves a read.</summary>
+    /// <returns>False if no usable state is cached.</returns>
+    internal virtual bool TryLoadCached() => false;
+
+    /// <summary>Pauses before a write from cached state if it is another instance's turn; see <see cref="TurnTaking"/>.</summary>
+    internal virtual Task YieldTurnAsync() => Task.CompletedTask;
+
+    /// <summary>Adds the operations that ask other instances to pause, if the resource supports that. Zero ends the pause.</summary>
+    internal virtual void AddTurnNotice(AtomicWrite write, TimeSpan pause) { }
+
+    /// <summary>Loads the data of <see cref="Nodes"/>, null for a missing znode, and discards the previous attempt's decision.</summary>
+    /// <exception cref="WrongKindException">A znode holds data that is not of this resource's kind.</exception>
+    internal virtual Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) => Task.CompletedTask;
+
+    /// <summary>Adds the staged changes to the write, or a version check if the resource was only read.</summary>
+    internal abstract void AddTo(AtomicWrite write);
+
+    /// <summary>Repairs a cause of the rejection that reading again would not, such as a missing parent znode.</summary>
+    internal virtual Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline) => Task.CompletedTask;
+
+    /// <summary>Called after the commit, while the transaction still has exclusive access.</summary>
+    internal virtual void OnCommitted(CommitResult written) { }
+
+    /// <summary>
+    /// Called instead of <see cref="OnCommitted"/> if the write commits after the request has stopped waiting for it. The transaction no
+    /// longer has exclusive access.
+    /// </summary>
+    internal virtual void OnLateCommit(CommitResult written) { }
+}

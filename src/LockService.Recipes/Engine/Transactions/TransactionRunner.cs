@@ -1,0 +1,207 @@
+using System.Diagnostics;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Engine.Transactions;
+
+/// <summary>Runs the read-decide-write loop of a request that changes one or more resources atomically.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>Take this instance's exclusive access to each resource. Taking them in path order prevents deadlocks between transactions.</item>
+/// <item>Load the participants: from the cache on the first attempt if all are cached, and otherwise with one consistent read.</item>
+/// <item>Decide in memory. A rejection writes nothing, so no version check would catch a stale cache; it is confirmed by a read.</item>
+/// <item>Commit one write that checks the version of everything that the decision depends on. After a conflict, go back to step 2.</item>
+/// </list>
+/// <para>
+/// The commit pipeline resolves lost connections and expired sessions. The class has no state and is thread-safe; a participant belongs
+/// to one transaction at a time.
+/// </para>
+/// </remarks>
+internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, CommitPipelines pipelines, TimeProvider clock)
+{
+    /// <summary>
+    /// The transaction endpoint gives up its exclusive access after three attempts. The third one falls into the requested turn.
+    /// </summary>
+    private const int ConflictsBeforeAsking = 2;
+
+    private const int ConflictsBeforeBackoff = 4;
+
+    /// <summary>Runs one transaction.</summary>
+    /// <param name="participants">The resources that it reads or changes.</param>
+    /// <param name="decide">
+    /// Stages the changes in the participants and returns true, or returns false to write nothing. Runs once per attempt.
+    /// </param>
+    /// <param name="addOperations">Adds further operations to the write, such as the idempotency record.</param>
+    /// <param name="deadline">Bounds all attempts together.</param>
+    /// <param name="cancellationToken">Withdraws a write that has not been sent, and stops waiting for one that has.</param>
+    /// <returns>The commit; null if <paramref name="decide"/> returned false or a <see cref="WritePart"/> was rejected.</returns>
+    /// <exception cref="StoreUnavailableException">The transaction was not applied.</exception>
+    /// <exception cref="EffectUnknownException">The transaction may have been applied.</exception>
+    internal async Task<CommitResult?> RunAsync(
+        IEnumerable<TransactionParticipant> participants,
+        Func<bool> decide,
+        Action<AtomicWrite> addOperations,
+        Deadline deadline,
+        CancellationToken cancellationToken = default
+    )
+    {
+        TransactionParticipant[] ordered = [.. participants.OrderBy(participant => participant.Resource, StringComparer.Ordinal)];
+        var accesses = new List<ExclusiveAccess>();
+        try
+        {
+            await TakeExclusiveAccessAsync(ordered, accesses, deadline);
+            return await AttemptUntilDoneAsync(ordered, decide, addOperations, deadline, cancellationToken);
+        }
+        finally
+        {
+            accesses.ForEach(access => access.Dispose());
+        }
+    }
+
+    /// <summary>Step 1.</summary>
+    private async Task TakeExclusiveAccessAsync(TransactionParticipant[] participants, List<ExclusiveAccess> accesses, Deadline deadline)
+    {
+        try
+        {
+            foreach (TransactionParticipant participant in participants)
+            {
+                if (participant.RequestExclusiveAccess() is { } access)
+                {
+                    accesses.Add(access);
+                    await access.Granted.WaitAsync(deadline.Remaining(clock), clock);
+                }
+            }
+        }
+        catch (TimeoutException e)
+        {
+            throw StoreUnavailableException.Overtaken(e);
+        }
+    }
+
+    /// <summary>Steps 2 to 4.</summary>
+    private async Task<CommitResult?> AttemptUntilDoneAsync(
+        TransactionParticipant[] participants,
+        Func<bool> decide,
+        Action<AtomicWrite> addOperations,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var retry = new ConflictRetry(pipelines, clock, ConflictsBeforeAsking, ConflictsBeforeBackoff);
+        for (bool isCached = await TryLoadCachedAsync(participants, deadline); !deadline.HasPassed(clock); isCached = false)
+        {
+            if (!isCached)
+            {
+                await ReadAsync(participants, deadline);
+            }
+
+            if (!decide())
+            {
+                if (isCached && Array.Exists(participants, participant => participant.MayBeStale))
+                {
+                    continue;
+                }
+
+                return null;
+            }
+
+            TransactionParticipant[] used = Array.FindAll(participants, participant => participant.IsUsed);
+            var write = new AtomicWrite(participants[0].Resource)
+            {
+                OnLateCommit = late => Array.ForEach(used, participant => participant.OnLateCommit(late)),
+            };
+            Array.ForEach(used, participant => participant.AddTo(write));
+            addOperations(write);
+            Debug.Assert(write.Operations.Count > 0, "A decision to write must add at least one operation.");
+            if (retry.HasAsked)
+            {
+                AddTurnNotices(write, TimeSpan.Zero);
+            }
+
+            long sentAt = clock.GetTimestamp();
+            CommitResult result = await pipelines.CommitAsync(write, deadline, cancellationToken);
+            if (result.Committed)
+            {
+                Array.ForEach(used, participant => participant.OnCommitted(result));
+                return result;
+            }
+
+            if (result.Part is not null)
+            {
+                return null;
+            }
+
+            TimeSpan writeTime = clock.GetElapsedTime(sentAt);
+            await RecoverAsync(used, write, result, deadline);
+            await retry.AfterConflictAsync(
+                write.Resource,
+                writeTime,
+                AddTurnNotices,
+                (request, failure) => RecoverAsync(used, request, failure, deadline),
+                deadline
+            );
+
+            void AddTurnNotices(AtomicWrite target, TimeSpan pause) =>
+                Array.ForEach(used, participant => participant.AddTurnNotice(target, pause));
+        }
+
+        throw StoreUnavailableException.Overtaken();
+    }
+
+    /// <returns>False if any participant must be read.</returns>
+    private static async Task<bool> TryLoadCachedAsync(TransactionParticipant[] participants, Deadline deadline)
+    {
+        if (!Array.TrueForAll(participants, participant => participant.Nodes.Count == 0 || participant.TryLoadCached()))
+        {
+            return false;
+        }
+
+        foreach (TransactionParticipant participant in participants)
+        {
+            await (participant.Nodes.Count == 0 ? participant.LoadAsync([], deadline) : participant.YieldTurnAsync());
+        }
+
+        return true;
+    }
+
+    private async Task ReadAsync(TransactionParticipant[] participants, Deadline deadline)
+    {
+        string[] paths = [.. participants.SelectMany(participant => participant.Nodes)];
+        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token), deadline);
+        int offset = 0;
+        foreach (TransactionParticipant participant in participants)
+        {
+            int count = participant.Nodes.Count;
+            await participant.LoadAsync(nodes[offset..(offset + count)], deadline);
+            offset += count;
+        }
+    }
+
+    /// <summary>Lets the participants repair what a new read alone would not, such as a missing parent znode.</summary>
+    private static async Task RecoverAsync(TransactionParticipant[] used, AtomicWrite write, CommitResult failure, Deadline deadline)
+    {
+        if (failure.Error is not (ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NotEmpty or ErrorCode.NoNode))
+        {
+            throw new StoreUnavailableException($"ZooKeeper rejected the write: {failure.Error}.");
+        }
+
+        string failedPath = write.Operations[failure.FailedIndex].Path;
+        if (failure.Error == ErrorCode.BadVersion && Array.Exists(used, participant => participant.Resource == failedPath))
+        {
+            return;
+        }
+
+        // The next read does not cover a resource's children, so the participant that supplied the child's version must refresh it.
+        TransactionParticipant[] owners =
+            failure.Error == ErrorCode.BadVersion
+                ? Array.FindAll(used, participant => failedPath.StartsWith($"{participant.Resource}/", StringComparison.Ordinal))
+                : [];
+        foreach (TransactionParticipant participant in owners.Length > 0 ? owners : used)
+        {
+            await participant.RecoverAsync(write, failure, deadline);
+        }
+    }
+}

@@ -1,0 +1,167 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Instances;
+
+namespace LockService.Recipes.Engine;
+
+/// <summary>Prevents starvation between instances that write the same resource, by making the busy writer pause.</summary>
+/// <remarks>
+/// <para>
+/// The instance that wrote a znode last knows its version and can write again at once. Every other instance must read first, and under
+/// sustained load would lose every race. So a writer calls <see cref="YieldAsync"/> before each write that is based on cached state.
+/// This affects only liveness: version checks keep the data correct whether or not an instance pauses.
+/// </para>
+/// <para>
+/// If all writers of the resource have a watch anyway (locks, dequeues), a starving instance requests the pause with
+/// <see cref="ConflictRetry"/>; see <see cref="OnRequest"/>. Other resources (counters, enqueues) have no channel for a request, so
+/// their writer pauses by itself; see <see cref="Periodic"/>.
+/// </para>
+/// <para>
+/// Threading: <see cref="OnTurnRequested"/> and <see cref="BeginWaiting"/> are thread-safe. The other members belong to the resource's
+/// single writer in this instance.
+/// </para>
+/// </remarks>
+internal sealed class TurnTaking
+{
+    /// <summary>Bounds every pause. Writes that would call for more mean that ZooKeeper is slow, which a pause cannot fix.</summary>
+    internal static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The length of a periodic turn while the resource is contended.</summary>
+    private const int WritesPerTurn = 8;
+
+    /// <summary>A periodic pause must cover another instance's read and write, which take about as long as two writes.</summary>
+    private const double PauseInWrites = 2.5;
+
+    /// <summary>Bounds the turns of all other instances together, so that a waiting request gets its turn before its deadline.</summary>
+    private static readonly TimeSpan s_maxRotation = TimeSpan.FromMilliseconds(700);
+
+    /// <summary>
+    /// The length of a periodic turn without known contention. A starving instance leaves no trace, so the writer still pauses.
+    /// </summary>
+    private static readonly TimeSpan s_uncontendedTurn = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long after a conflict the resource counts as contended.</summary>
+    private static readonly TimeSpan s_contentionWindow = TimeSpan.FromSeconds(10);
+
+    /// <summary>Null if the writer pauses only on request.</summary>
+    private readonly InstanceCount? _instances;
+
+    private readonly TimeProvider _clock;
+    private TurnRequest? _request;
+    private TimeSpan _periodicPause;
+    private long _waitingSince;
+    private long _turnStartedAt;
+    private long _lastWriteAt;
+    private long? _lastConflictAt;
+    private int _writesInTurn;
+
+    private TurnTaking(InstanceCount? instances, TimeProvider clock)
+    {
+        _instances = instances;
+        _clock = clock;
+        _waitingSince = _turnStartedAt = _lastWriteAt = clock.GetTimestamp();
+    }
+
+    /// <summary>The time since this instance's last write, or since <see cref="BeginWaiting"/> if that was later.</summary>
+    internal TimeSpan Waited => _clock.GetElapsedTime(Volatile.Read(ref _waitingSince));
+
+    /// <summary>For a resource whose writer pauses when another instance asks.</summary>
+    internal static TurnTaking OnRequest(TimeProvider clock) => new(instances: null, clock);
+
+    /// <summary>For a resource whose writer pauses after every few writes.</summary>
+    internal static TurnTaking Periodic(InstanceCount instances, TimeProvider clock) => new(instances, clock);
+
+    /// <summary>Waits if it is another instance's turn.</summary>
+    /// <returns>Whether the wait was for a requested turn. The cached state is then probably stale.</returns>
+    internal async ValueTask<bool> YieldAsync()
+    {
+        if (_instances is null)
+        {
+            return await YieldOnRequestAsync();
+        }
+
+        await YieldPeriodicallyAsync(_instances.Others);
+        return false;
+    }
+
+    /// <summary>Applies a turn notice.</summary>
+    /// <param name="pause">The longest time to pause; zero if the requester has had its turn.</param>
+    /// <param name="requesterWaited">
+    /// The requester's <see cref="Waited"/>, if the notice carries it. An instance that has waited at least as long does not pause. So the
+    /// instance that has waited longest goes next, and an instance ignores its own request.
+    /// </param>
+    internal void OnTurnRequested(TimeSpan pause, TimeSpan? requesterWaited = null)
+    {
+        if (pause == TimeSpan.Zero)
+        {
+            Interlocked.Exchange(ref _request, null)?.Ended.TrySetResult();
+        }
+        else if (requesterWaited is null || requesterWaited > Waited)
+        {
+            // A writer may already be waiting for the signal of an earlier request.
+            TaskCompletionSource ended = Volatile.Read(ref _request)?.Ended ?? new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Volatile.Write(ref _request, new TurnRequest(_clock.GetTimestamp(), pause, ended));
+        }
+    }
+
+    /// <summary>Restarts <see cref="Waited"/> when an idle writer gets work, because idle time is not starvation.</summary>
+    internal void BeginWaiting() => Volatile.Write(ref _waitingSince, _clock.GetTimestamp());
+
+    /// <summary>Records a committed write that was sent at the given timestamp.</summary>
+    internal void OnCommitted(long sentAt)
+    {
+        _writesInTurn++;
+        _lastWriteAt = _clock.GetTimestamp();
+        Volatile.Write(ref _waitingSince, _lastWriteAt);
+        TimeSpan pause = _clock.GetElapsedTime(sentAt) * PauseInWrites;
+        _periodicPause = pause < MaxPause ? pause : MaxPause;
+    }
+
+    /// <summary>Records a version conflict, which shows that another instance writes the resource too.</summary>
+    internal void OnConflict()
+    {
+        _lastConflictAt = _clock.GetTimestamp();
+        _writesInTurn = 0;
+    }
+
+    private async ValueTask<bool> YieldOnRequestAsync()
+    {
+        if (Volatile.Read(ref _request) is not { } request)
+        {
+            return false;
+        }
+
+        TimeSpan remaining = request.Pause - _clock.GetElapsedTime(request.ReceivedAt);
+        if (remaining > TimeSpan.Zero)
+        {
+            await request.Ended.Task.WaitAsync(remaining, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Interlocked.CompareExchange(ref _request, null, request);
+        return remaining > TimeSpan.Zero;
+    }
+
+    private async Task YieldPeriodicallyAsync(int otherInstances)
+    {
+        TimeSpan turn = _clock.GetElapsedTime(_turnStartedAt);
+        bool isContended = _lastConflictAt is { } conflictAt && _clock.GetElapsedTime(conflictAt) < s_contentionWindow;
+        bool isTurnOver = isContended
+            ? _writesInTurn >= WritesPerTurn || turn * otherInstances >= s_maxRotation
+            : turn >= s_uncontendedTurn && turn >= 10 * _periodicPause;
+
+        // Idle time since the last write counts towards the pause.
+        TimeSpan remaining = _periodicPause - _clock.GetElapsedTime(_lastWriteAt);
+        if (isTurnOver && remaining > TimeSpan.Zero && otherInstances > 0)
+        {
+            // Without jitter, an instance that retries at a steady pace could miss every pause.
+            await Task.Delay(remaining + (_periodicPause * RandomSource.NextDouble()), _clock);
+        }
+
+        if (isTurnOver || remaining <= TimeSpan.Zero)
+        {
+            _writesInTurn = 0;
+            _turnStartedAt = _clock.GetTimestamp();
+        }
+    }
+
+    private sealed record TurnRequest(long ReceivedAt, TimeSpan Pause, TaskCompletionSource Ended);
+}

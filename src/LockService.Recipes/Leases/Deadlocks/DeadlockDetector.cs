@@ -1,0 +1,149 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Store.Background;
+
+namespace LockService.Recipes.Leases.Deadlocks;
+
+/// <summary>Builds the wait-for graph of all locks, and finds cycles of owners in it.</summary>
+/// <remarks>
+/// The queues are read one after another, so the graph is not a snapshot and can contain a cycle that never existed. A cycle is therefore
+/// reported only if a second read still finds all its waiters and holders. Lease names are never reused, so each of them was present during
+/// the whole time between the two reads. The class is thread-safe.
+/// </remarks>
+internal sealed class DeadlockDetector(LeaseStore leaseStore, TimeProvider clock)
+{
+    /// <summary>The graph is truncated after this many edges.</summary>
+    private const int MaxWaits = 10_000;
+
+    /// <summary>How long each of the two reads may delay a rejection. After that the rejection is sent without a deadlock report.</summary>
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// Rejections reuse a graph for this multiple of the time that it took to read, which bounds the load that they cause.
+    /// </summary>
+    private const int Reuse = 10;
+
+    private readonly Lock _turn = new();
+    private Task<(List<WaitEdge> Edges, bool IsTruncated)>? _latest;
+    private long _usedUntil;
+
+    private DocumentDirectory<LeaseQueue?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Queues;
+
+    /// <summary>Reads the wait-for graph of the selected locks. It includes every wait that lasts for the whole call.</summary>
+    /// <exception cref="StoreUnavailableException">The read timed out.</exception>
+    internal async Task<WaitGraph> ReadAsync(Func<string, bool> isWanted, CancellationToken cancellationToken)
+    {
+        (List<WaitEdge> edges, bool isTruncated) = await ReadEdgesAsync(isWanted, cancellationToken);
+        var deadlocks = new List<IReadOnlyList<string>>();
+        foreach (IReadOnlyList<WaitEdge> deadlock in new DeadlockSearch(edges).FindAll())
+        {
+            if (await IsStillPresentAsync(deadlock, cancellationToken))
+            {
+                deadlocks.Add([.. deadlock.Select(edge => edge.Wait.Waiter), deadlock[0].Wait.Waiter]);
+            }
+        }
+
+        return new WaitGraph([.. edges.Select(edge => edge.Wait)], deadlocks, isTruncated);
+    }
+
+    /// <summary>Finds the deadlock that made a request time out. Returns null if there was none or the search takes too long.</summary>
+    /// <param name="request">The request. Locks that its principal may not read are left out of the search.</param>
+    /// <param name="seen">The queues after the request has left them.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    internal async Task<IReadOnlyList<string>?> FindAsync(LeaseRequest request, LeaseQueue[] seen, CancellationToken cancellationToken)
+    {
+        string owner = request.Options.Owner;
+        WaitEdge[] before =
+        [
+            .. request
+                .Resources.Zip(seen)
+                .SelectMany(
+                    (one, i) =>
+                        WaitEdge.Of(one.First.Name, one.Second.Leave(request.Node).Enter(request.WaiterAt(i, "")), clock.GetUtcNow())
+                )
+                .Where(edge => edge.Waiter == request.Node),
+        ];
+        try
+        {
+            (List<WaitEdge> all, _) = await RecentEdgesAsync().WaitAsync(s_maxDelay, clock, cancellationToken);
+            WaitEdge[] edges = [.. all.Where(edge => request.Options.MayRead(edge.Wait.Lock) && edge.Waiter != request.Node)];
+            if (new DeadlockSearch(edges).FindPath(before.Select(edge => edge.Wait.Blocker), owner) is not { } way)
+            {
+                return null;
+            }
+
+            // Also confirm that the request's direct blocker is still there. It may have released the lock before it began to wait.
+            WaitEdge first = before.First(edge => edge.Wait.Blocker == way[0].Wait.Waiter);
+            bool isCaught = await IsStillPresentAsync([first with { Waiter = first.Blocker }, .. way], cancellationToken)
+                .MayBeAbandoned()
+                .WaitAsync(s_maxDelay, clock, cancellationToken);
+            return isCaught ? [owner, .. way.Select(edge => edge.Wait.Waiter), owner] : null;
+        }
+        catch (Exception e) when (e is TimeoutException or StoreUnavailableException)
+        {
+            // The deadlock report is optional.
+            return null;
+        }
+    }
+
+    private Task<(List<WaitEdge> Edges, bool IsTruncated)> RecentEdgesAsync()
+    {
+        lock (_turn)
+        {
+            bool isFresh = _latest is { IsCompletedSuccessfully: true } && clock.GetTimestamp() < Volatile.Read(ref _usedUntil);
+            return isFresh || _latest is { IsCompleted: false } ? _latest! : _latest = ReadAndTimeAsync().MayBeAbandoned();
+        }
+
+        async Task<(List<WaitEdge>, bool)> ReadAndTimeAsync()
+        {
+            long start = clock.GetTimestamp();
+            (List<WaitEdge>, bool) found = await ReadEdgesAsync(_ => true, CancellationToken.None);
+            long end = clock.GetTimestamp();
+            Volatile.Write(ref _usedUntil, end + (Reuse * (end - start)));
+            return found;
+        }
+    }
+
+    private async Task<(List<WaitEdge> Edges, bool IsTruncated)> ReadEdgesAsync(
+        Func<string, bool> isWanted,
+        CancellationToken cancellationToken
+    )
+    {
+        var edges = new List<WaitEdge>();
+        await foreach (
+            IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in Locks.ReadAllAsync(
+                names => names.Where(name => ResourceName.IsValid(name) && isWanted(name)),
+                (_, _) => { },
+                cancellationToken
+            )
+        )
+        {
+            if (edges.Count >= MaxWaits)
+            {
+                return (edges, true);
+            }
+
+            DateTimeOffset now = clock.GetUtcNow();
+            edges.AddRange(some.SelectMany(one => WaitEdge.Of(one.Name, one.Document.Content!, now)));
+        }
+
+        return (edges, false);
+    }
+
+    /// <summary>Reads the queues again, and checks that both ends of every edge are still present.</summary>
+    private async Task<bool> IsStillPresentAsync(IReadOnlyList<WaitEdge> edges, CancellationToken cancellationToken)
+    {
+        bool[] present = await Task.WhenAll(
+            edges.Select(async edge =>
+            {
+                LeaseQueue queue = await leaseStore.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellationToken);
+                return IsIn(queue, edge.Waiter) && IsIn(queue, edge.Blocker);
+            })
+        );
+        return Array.TrueForAll(present, one => one);
+    }
+
+    private static bool IsIn(LeaseQueue queue, string node) =>
+        queue.HolderOf(node) is not null || queue.Waiters.Any(one => one.Node == node);
+}

@@ -1,0 +1,114 @@
+namespace LockService.Recipes.Leases.Deadlocks;
+
+/// <summary>
+/// Searches a wait-for graph whose vertices are owner names. An owner that waits for itself is not a deadlock, because several processes
+/// can use the same name.
+/// </summary>
+internal sealed class DeadlockSearch
+{
+    private const int MaxDeadlocks = 100;
+
+    private readonly Dictionary<string, List<WaitEdge>> _byWaiter = new(StringComparer.Ordinal);
+
+    internal DeadlockSearch(IEnumerable<WaitEdge> edges)
+    {
+        foreach (WaitEdge edge in edges.Where(edge => edge.Wait.Waiter != edge.Wait.Blocker))
+        {
+            if (!_byWaiter.TryGetValue(edge.Wait.Waiter, out List<WaitEdge>? waits))
+            {
+                _byWaiter.Add(edge.Wait.Waiter, waits = []);
+            }
+
+            waits.Add(edge);
+        }
+    }
+
+    /// <summary>Returns the shortest path from any of the <paramref name="first"/> owners to <paramref name="last"/>, or null.</summary>
+    internal IReadOnlyList<WaitEdge>? FindPath(IEnumerable<string> first, string last)
+    {
+        var reached = new Dictionary<string, WaitEdge?>(StringComparer.Ordinal);
+        var next = new Queue<string>();
+        foreach (string owner in first.Where(owner => owner != last && reached.TryAdd(owner, null)))
+        {
+            next.Enqueue(owner);
+        }
+
+        while (next.TryDequeue(out string? owner))
+        {
+            foreach (WaitEdge edge in _byWaiter.GetValueOrDefault(owner) ?? [])
+            {
+                if (reached.TryAdd(edge.Wait.Blocker, edge))
+                {
+                    next.Enqueue(edge.Wait.Blocker);
+                }
+
+                if (edge.Wait.Blocker == last)
+                {
+                    return WayTo(last, reached);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns up to 100 cycles. Of several cycles that share an owner, only the first is returned.</summary>
+    internal IEnumerable<IReadOnlyList<WaitEdge>> FindAll()
+    {
+        var told = new HashSet<string>(StringComparer.Ordinal);
+        return Search()
+            .Where(deadlock =>
+            {
+                bool isNew = !deadlock.Any(edge => told.Contains(edge.Wait.Waiter));
+                told.UnionWith(deadlock.Select(edge => edge.Wait.Waiter));
+                return isNew;
+            })
+            .Take(MaxDeadlocks);
+    }
+
+    /// <summary>Depth-first search with an explicit stack. An edge to an owner on the current path closes a cycle.</summary>
+    private IEnumerable<IReadOnlyList<WaitEdge>> Search()
+    {
+        const int left = -1;
+        var places = new Dictionary<string, int>(StringComparer.Ordinal);
+        var way = new List<WaitEdge>();
+        var open = new Stack<(string Owner, int Next)>();
+        foreach (string start in _byWaiter.Keys.Where(owner => places.TryAdd(owner, 0)))
+        {
+            open.Push((start, 0));
+            while (open.TryPop(out (string Owner, int Next) step))
+            {
+                if (!_byWaiter.TryGetValue(step.Owner, out List<WaitEdge>? waits) || step.Next == waits.Count)
+                {
+                    places[step.Owner] = left;
+                    way.RemoveRange(Math.Max(way.Count - 1, 0), Math.Min(way.Count, 1));
+                    continue;
+                }
+
+                open.Push((step.Owner, step.Next + 1));
+                WaitEdge edge = waits[step.Next];
+                if (places.TryAdd(edge.Wait.Blocker, way.Count + 1))
+                {
+                    way.Add(edge);
+                    open.Push((edge.Wait.Blocker, 0));
+                }
+                else if (places[edge.Wait.Blocker] is var at and not left)
+                {
+                    yield return [.. way[at..], edge];
+                }
+            }
+        }
+    }
+
+    private static List<WaitEdge> WayTo(string last, Dictionary<string, WaitEdge?> reached)
+    {
+        var way = new List<WaitEdge>();
+        for (WaitEdge? edge = reached[last]; edge is not null; edge = reached[edge.Wait.Waiter])
+        {
+            way.Add(edge);
+        }
+
+        way.Reverse();
+        return way;
+    }
+}

@@ -1,0 +1,52 @@
+using LockService.Recipes.Leases.Model;
+
+namespace LockService.Recipes.Leases.Deadlocks;
+
+/// <summary>An edge of the wait-for graph.</summary>
+/// <param name="Lock">The lock's name.</param>
+/// <param name="Waiter">The znode name of the waiter's future lease.</param>
+/// <param name="Blocker">The znode name of the holder or earlier waiter that blocks it.</param>
+/// <param name="Wait">The edge with owner names, as the API returns it.</param>
+internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, LockWait Wait)
+{
+    /// <summary>
+    /// Returns the edges of one queue: from each waiter to the incompatible holders and to the waiters directly ahead of it. Edges to
+    /// waiters further ahead follow transitively, and would make the graph quadratic in size.
+    /// </summary>
+    internal static IEnumerable<WaitEdge> Of(string name, LeaseQueue queue, DateTimeOffset now)
+    {
+        var before = new List<Waiter>();
+        foreach (Waiter waiter in queue.InGrantOrder)
+        {
+            IEnumerable<(string Node, string Owner, bool Holds)> blocking = queue
+                .Holders.Where(one => !one.IsDelay && one.Node != waiter.Converts && IsBlocked(waiter, one.Mode))
+                .Select(one => (one.Node, one.Owner, true))
+                .Concat(before.Where(one => IsBlocked(waiter, one.Lease.Mode)).Select(one => (one.Node, one.Lease.Owner, false)));
+            foreach ((string node, string owner, bool holds) in blocking)
+            {
+                yield return new WaitEdge(
+                    name,
+                    waiter.Node,
+                    node,
+                    new LockWait(
+                        name,
+                        waiter.Lease.Owner,
+                        owner,
+                        holds,
+                        now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero
+                    )
+                );
+            }
+
+            // Consecutive shared waiters are granted together, so all of them are directly ahead of the next exclusive waiter.
+            if (waiter.Lease.Mode == LockMode.Exclusive || before.Exists(one => one.Lease.Mode == LockMode.Exclusive))
+            {
+                before.Clear();
+            }
+
+            before.Add(waiter);
+        }
+    }
+
+    private static bool IsBlocked(Waiter waiter, LockMode other) => waiter.Lease.Mode == LockMode.Exclusive || other == LockMode.Exclusive;
+}

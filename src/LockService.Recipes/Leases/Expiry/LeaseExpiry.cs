@@ -1,0 +1,44 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Expiry;
+
+/// <summary>Ends the leases, lock delays and placeholders whose TTL the <see cref="LeaseObserver"/> has seen elapse.</summary>
+internal sealed class LeaseExpiry(LeaseStore leaseStore, LeaseTerminator terminator, CommitPipelines pipelines, CoordinationOptions options)
+    : IExpiryHandler
+{
+    public TimeSpan? ReadTtl(NodeData node) => LeaseRecord.Parse(node.Data) is { TtlMs: > 0 } record ? record.Lease : null;
+
+    /// <summary>
+    /// The deletion is conditional on the version that expired, so it does nothing if a renewal or release commits first.
+    /// </summary>
+    public async Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
+    {
+        string resource = LeaseResource.PathOf(path);
+        string folder = LeaseResource.NameOf(LeaseResource.PathOf(resource));
+        var lease = new Lease(
+            new LeaseResource(options.Root, LeaseKind.All.First(kind => kind.Folder == folder), LeaseResource.NameOf(resource)),
+            LeaseResource.NameOf(path)
+        );
+        if (Placeholder.IsTimed(lease.Node))
+        {
+            await leaseStore.Of(lease.Resource.Kind).RecoverQueueAsync(lease.Resource.Name, pipelines.NewDeadline());
+        }
+        else if (
+            !await terminator.EndAsync(
+                lease,
+                LeaseRecord.Parse(node.Data)!,
+                new Ending("", LockEventType.Expired, node.Stat.Version),
+                pipelines.NewDeadline()
+            )
+            && lease.Resource.Kind != LeaseKind.Group
+        )
+        {
+            await leaseStore.Of(lease.Resource.Kind).RemoveStrayAsync(lease, node.Stat.Version);
+        }
+    }
+}

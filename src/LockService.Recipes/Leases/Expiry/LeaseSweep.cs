@@ -1,0 +1,128 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Expiry;
+
+/// <summary>
+/// Finds the leases and waiters that dead instances have left behind. It starts to track such leases, which would otherwise never expire,
+/// and removes such waiters. Only the elected instance runs it.
+/// </summary>
+/// <remarks>
+/// After a full sweep this instance tracks every lease, and its own writes keep that true. While no other instance commits or disappears, a
+/// partial sweep of the resources without a tracked lease is enough. Otherwise a full sweep is needed, because a tracked lease may have
+/// been replaced through an instance that has since died.
+/// </remarks>
+internal sealed class LeaseSweep(
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    LeaseObserver observer,
+    StoreReader store,
+    CommitPipelines pipelines,
+    InstanceCount instanceCount,
+    PeerCommitMonitor peers,
+    InstanceLiveness liveness,
+    CoordinationOptions options,
+    LeaseKind kind
+)
+{
+    /// <summary>Forces a full sweep about every half hour, as a safety net for the reasoning behind partial sweeps.</summary>
+    private const int MostPartial = 30;
+
+    private const int GroupsAtOnce = 256;
+
+    private readonly string _parent = LeaseResource.Parent(options.Root, kind);
+
+    /// <summary>The commit state of the other instances before the last sweep; null if that sweep did not complete.</summary>
+    private PeerCommitState? _swept;
+
+    private int _partial;
+
+    /// <summary>The number of other instances at the last sweep.</summary>
+    private int _instances;
+
+    /// <summary>Runs one sweep. Must not be called concurrently.</summary>
+    /// <returns>The resources that ZooKeeper did not allow this instance to read.</returns>
+    internal async Task<SweepErrors> RunAsync(CancellationToken cancellationToken)
+    {
+        var refusals = new SweepErrors();
+        PeerCommitState? before = _swept;
+        _swept = null;
+
+        // Read the commit state first, so that a commit during this sweep makes the next sweep a full one.
+        PeerCommitState others = await peers.ReadAsync(cancellationToken);
+        int instances = instanceCount.Others;
+        _partial = others == before && instances == _instances ? (_partial + 1) % MostPartial : 0;
+        _instances = instances;
+        await (kind == LeaseKind.Group ? SweepGroupsAsync(cancellationToken) : SweepQueuesAsync(refusals, cancellationToken));
+        _swept = refusals.Count == 0 ? others : null;
+        return refusals;
+    }
+
+    private IEnumerable<string> Choose(IReadOnlyList<string> names) =>
+        _partial > 0 ? observer.WithoutTrackedLeases(_parent, names.Select(ResourceName.ToNode)).Select(ResourceName.OfNode) : names;
+
+    private async Task SweepQueuesAsync(SweepErrors refusals, CancellationToken cancellationToken)
+    {
+        IReadOnlySet<string>? places = null;
+        await foreach (
+            IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in leaseStore
+                .Of(kind)
+                .Queues.ReadAllAsync(
+                    Choose,
+                    (name, error) => refusals.Add($"the {kind.Name} '{name}'", $"ZooKeeper rejected the read: {error}."),
+                    cancellationToken
+                )
+        )
+        {
+            (string Name, LeaseQueue Queue)[] present = [.. some.Select(one => (one.Name, one.Document.Content!))];
+            await leaseReader.ObserveAsync(
+                present.SelectMany(one =>
+                    one.Queue.Holders.Select(holder => holder.Node)
+                        .Concat(one.Queue.Keeper is { } keeper && Placeholder.IsTimed(keeper) ? [keeper] : [])
+                        .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")
+                ),
+                repairsMissing: true,
+                cancellationToken
+            );
+            foreach ((string name, LeaseQueue queue) in present.Where(one => one.Queue.Waiters.Length > 0))
+            {
+                places ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
+                if (queue.Waiters.All(waiter => places.Contains(waiter.Place)))
+                {
+                    continue;
+                }
+
+                await leaseStore.Of(kind).RecoverQueueAsync(name, pipelines.NewDeadline());
+            }
+        }
+    }
+
+    private async Task SweepGroupsAsync(CancellationToken cancellationToken)
+    {
+        foreach (
+            string[] some in Choose(await store.GetNamesAsync(_parent, cancellationToken)).Select(ResourceName.ToNode).Chunk(GroupsAtOnce)
+        )
+        {
+            ReadBatchResult listed = await store.ReadAsync(
+                (client, token) =>
+                    client.ReadAsync(some.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token),
+                cancellationToken
+            );
+            await leaseReader.ObserveAsync(
+                some.SelectMany(
+                    (name, i) => (listed.Children(i) ?? []).Where(node => Lease.IsNode(node)).Select(node => $"{_parent}/{name}/{node}")
+                ),
+                repairsMissing: false,
+                cancellationToken
+            );
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text.Json;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Expiry;
+
+/// <summary>
+/// Saves the remaining times of lock delays and of leases that are no longer renewed. An instance must give a lease its full TTL when it
+/// first sees it, so without this every restart would extend the lease of a dead holder.
+/// </summary>
+/// <remarks>
+/// <code>&lt;root&gt;/lease-times   persistent; data: a JSON array of <see cref="SavedLeaseTime"/></code>
+/// The elected instance tracks all leases after its sweep. Once a minute and at shutdown, it adopts the saved times and saves its own. An
+/// entry applies to one version of a lease's znode, so a renewal invalidates it.
+/// </remarks>
+internal sealed class LeaseTimes(
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    SessionKeeper sessions,
+    StoreReader store,
+    BatchedReads reads,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    /// <summary>
+    /// Only the longest leases are saved. With the longest names, 1,000 entries take 700 KB of ZooKeeper's limit of 1 MiB.
+    /// </summary>
+    private const int MaxEntries = 1_000;
+
+    /// <summary>How long the final save may delay a shutdown.</summary>
+    private static readonly TimeSpan s_lastLimit = TimeSpan.FromSeconds(1);
+
+    private readonly string _path = $"{options.Root}/lease-times";
+
+    /// <summary>The value of <see cref="SessionKeeper.OutageEndedAt"/> at the last sweep.</summary>
+    private long _outage = sessions.OutageEndedAt;
+
+    /// <summary>
+    /// Adopts the saved times and saves the current ones. Live holders renew after a third of the TTL, so younger versions are omitted.
+    /// </summary>
+    internal Task SweepAsync(CancellationToken cancellationToken) => SweepAsync(1.0 / 3, cancellationToken);
+
+    /// <summary>Saves the remaining times of all leases at shutdown.</summary>
+    internal async Task EndAsync()
+    {
+        using var limit = new CancellationTokenSource(s_lastLimit, clock);
+        try
+        {
+            await SweepAsync(0, limit.Token);
+        }
+        catch (Exception e) when (e is ZooKeeperException or CoordinationException or OperationCanceledException)
+        {
+            // The times from the last sweep are still safe upper bounds.
+        }
+    }
+
+    private async Task SweepAsync(double part, CancellationToken cancellationToken)
+    {
+        long outage = sessions.OutageEndedAt;
+        NodeData? written = (
+            await store.ReadAsync((client, token) => reads.GetDataAsync(client, [_path], latest: true, token), cancellationToken)
+        )[0];
+        foreach (SavedLeaseTime noted in SavedLeaseTime.Parse(written))
+        {
+            // Holders could not renew during an outage, so they get their full TTL again.
+            if (outage == _outage || Holder.IsDelayNode(LeaseResource.NameOf(noted.Path)))
+            {
+                observer.Shorten(noted);
+            }
+        }
+
+        SavedLeaseTime[] known = observer.Unrenewed(expiry, part, MaxEntries);
+        if (known.Length > 0 || written is { Data.Length: > 2 })
+        {
+            byte[] data = JsonSerializer.SerializeToUtf8Bytes(known, LeaseRecordJson.Default.SavedLeaseTimeArray);
+            ZooKeeperClient client = await sessions.ConnectedAsync(cancellationToken);
+            await (
+                written is null
+                    ? client.CreateAsync(_path, data, CreateMode.Persistent, cancellationToken: cancellationToken)
+                    : (Task)client.SetDataAsync(_path, data, -1, cancellationToken)
+            );
+        }
+
+        _outage = outage;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Leases.Holding;
+
+/// <summary>
+/// Renews or releases many leases of any kind for one request. Each lease succeeds or fails on its own; group commit packs the writes into
+/// a few transactions.
+/// </summary>
+internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions options, TimeProvider clock)
+{
+    /// <summary>
+    /// Limits the leases in flight across all requests to about five transactions, which bounds the delay for other writes.
+    /// </summary>
+    private const int MaxUnderWay = 1_000;
+
+    /// <summary>Keeps a read's response small even if every lease has the maximum metadata.</summary>
+    private const int ReadAtOnce = 200;
+
+    private readonly Channel<bool> _underWay = Channel.CreateBounded<bool>(MaxUnderWay);
+
+    /// <summary>
+    /// Reads the leases, and applies an operation to each one that exists. Cached versions are not used, because one stale version would
+    /// fail the whole batched transaction.
+    /// </summary>
+    /// <returns>The result for each lease, in the given order; null if the lease does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">No lease was changed.</exception>
+    /// <exception cref="EffectUnknownException">Some of the leases may have been changed.</exception>
+    internal async Task<T?[]> ServeAsync<T>(IReadOnlyList<string> leaseIds, Func<SeenLease, Task<T?>> serve, Deadline deadline)
+        where T : class
+    {
+        Dictionary<string, SeenLease> present = await FindAsync(leaseIds, deadline);
+        var failures = new ConcurrentQueue<CoordinationException>();
+        using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
+        T?[] served = await Task.WhenAll(
+            leaseIds.Select(leaseId =>
+                present.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null)
+            )
+        );
+        return failures.IsEmpty ? served
+            : failures.All(failure => failure is StoreUnavailableException) && Array.TrueForAll(served, one => one is null)
+                ? throw failures.First()
+            : throw new EffectUnknownException("Only some of the leases may have been processed. Retry the request.", failures.First());
+
+        async Task<T?> ServeOneAsync(SeenLease lease)
+        {
+            try
+            {
+                await EnterAsync(limit.Token);
+                try
+                {
+                    return await serve(lease);
+                }
+                finally
+                {
+                    _underWay.Reader.TryRead(out _);
+                }
+            }
+            catch (CoordinationException e)
+            {
+                failures.Enqueue(e);
+                return null;
+            }
+        }
+    }
+
+    private async Task EnterAsync(CancellationToken limit)
+    {
+        try
+        {
+            await _underWay.Writer.WriteAsync(true, limit);
+        }
+        catch (OperationCanceledException e)
+        {
+            throw new StoreUnavailableException("Too many leases are already being renewed or released.", e);
+        }
+    }
+
+    private async Task<Dictionary<string, SeenLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
+    {
+        Lease[] known = [.. leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>()];
+        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(some => leaseReader.FindAsync(some, deadline)));
+        return seen.SelectMany(some => some).OfType<SeenLease>().ToDictionary(one => one.Lease.Id);
+    }
+}

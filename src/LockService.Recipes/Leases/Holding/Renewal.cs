@@ -1,0 +1,237 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Holding;
+
+/// <summary>Renews a lease by rewriting its znode, conditional on the version that this instance has cached or read.</summary>
+/// <remarks>
+/// After a conflict with another renewal, it reads the lease and tries again. If expiry or release commits first, the znode is gone and the
+/// renewal fails. A lease that has reached its maximum hold time is not renewed, and expires normally.
+/// </remarks>
+internal sealed class Renewal(
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    TransactionRunner transactions,
+    CommitPipelines pipelines,
+    TimeProvider clock,
+    Lease lease,
+    RenewTerms terms,
+    IdempotencyRecord? record
+)
+{
+    /// <summary>With less hold time left than this, the lease could expire before the response arrives.</summary>
+    private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
+
+    private readonly string _path = lease.Path;
+    private readonly long _arrived = clock.GetTimestamp();
+
+    /// <summary>Renews a lease that the caller has just read.</summary>
+    /// <inheritdoc cref="RunAsync(Deadline, CancellationToken)" path="/returns"/>
+    internal Task<LockGrant?> RunAsync(SeenLease seen, Deadline deadline, CancellationToken cancellationToken) =>
+        RunFromAsync((seen.Version, seen.Held), deadline, cancellationToken);
+
+    /// <returns>Null if the lease has ended or reached its maximum hold time, or if the idempotency record already exists.</returns>
+    internal Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken) =>
+        RunFromAsync(observer.Known(_path) is (var version, HeldLease held) ? (version, held) : null, deadline, cancellationToken);
+
+    private async Task<LockGrant?> RunFromAsync(
+        (int Version, HeldLease Held)? present,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        while (true)
+        {
+            present ??= await ReadAsync(deadline, cancellationToken);
+            if (present is not { } old)
+            {
+                return null;
+            }
+
+            if (Prepare(old.Version, old.Held) is not { } renewal)
+            {
+                return null;
+            }
+
+            var unit = new AtomicWrite(lease.Resource.Path);
+            AddTo(unit, renewal);
+            CommitResult result = await pipelines.CommitAsync(unit, deadline, cancellationToken);
+            if (result.Committed)
+            {
+                return Complete(renewal);
+            }
+
+            if (result.Part is not null)
+            {
+                return null;
+            }
+
+            switch (result.Error)
+            {
+                case ErrorCode.BadVersion:
+                    present = null;
+                    break;
+                case ErrorCode.NoNode:
+                    observer.Forget(_path);
+                    return null;
+                default:
+                    throw new StoreUnavailableException($"ZooKeeper rejected the renewal of the lease: {result.Error}.");
+            }
+        }
+    }
+
+    /// <summary>Renews a lease that was never converted, and changes its resource's queue in the same transaction.</summary>
+    /// <inheritdoc cref="RunAsync(Deadline, CancellationToken)" path="/returns"/>
+    internal async Task<LockGrant?> RunWithQueueChangeAsync(Func<LeaseQueue, LeaseQueue> change, Deadline deadline)
+    {
+        DocumentParticipant<LeaseQueue?, bool> queue = leaseStore.Of(lease.Resource.Kind).Queues.Enlist(lease.Resource.Name);
+        var part = new RenewalParticipant(this);
+        CommitResult? written = await transactions.RunAsync(
+            [queue, part],
+            () =>
+                part.Prepared is not null
+                && queue.Current.Content?.HolderOf(lease.Node) is not null
+                && queue.Apply(present => new(true, change(present.Content!), true)).IsEffective,
+            _ => { },
+            deadline
+        );
+        return written is null ? null : Complete(part.Prepared!);
+    }
+
+    /// <summary>Computes the renewed record, limited by the maximum hold time.</summary>
+    /// <remarks>
+    /// The lease's age is measured without comparing clocks. Each renewal stores the age that its instance knows, and each instance counts
+    /// on from the age that it first read. So an instance can underestimate the age by the time since the last renewal, which is less than
+    /// one TTL.
+    /// </remarks>
+    /// <returns>The record to write and the TTL for the response; null if the lease cannot be renewed.</returns>
+    internal (LeaseRecord Record, TimeSpan Told)? Prolong(LeaseRecord before, int version)
+    {
+        TimeSpan wanted = terms.Ttl ?? TimeSpan.FromMilliseconds(before.TtlMs);
+        // A reentrant acquire can raise the stored TTL. The client then relies on that TTL for renewals that do not specify one.
+        long ttlMs =
+            terms.MayShorten ? (long)wanted.TotalMilliseconds
+            : terms.IsReentrant ? Math.Max((long)wanted.TotalMilliseconds, before.TtlMs)
+            : before.TtlMs;
+        bool limited = before.MaxHoldMs > 0;
+        TimeSpan age = limited ? Longer(before.Age, observer.Age(_path) ?? TimeSpan.Zero) : TimeSpan.Zero;
+        TimeSpan left = limited ? TimeSpan.FromMilliseconds(before.MaxHoldMs) - age : wanted;
+        // Expiry tracking compares versions to find the latest. After an overflow to negative numbers, the lease would never expire.
+        if ((limited && left < s_least) || version == int.MaxValue)
+        {
+            return null;
+        }
+
+        // Another instance may have underestimated the age and promised more time. That promise must be kept.
+        TimeSpan promised =
+            limited && observer.Known(_path) is (var known, _) && known == version
+                ? observer.Remaining(_path) ?? before.Lease
+                : before.Lease;
+        TimeSpan told = wanted < left ? wanted : left;
+        long lastingMs = (long)Math.Ceiling((terms.MayShorten && told == wanted ? told : Longer(told, promised)).TotalMilliseconds);
+        return (before with { TtlMs = ttlMs, GraceMs = lastingMs - ttlMs, HeldMs = (long)Math.Ceiling(age.TotalMilliseconds) }, told);
+    }
+
+    private PreparedRenewal? Prepare(int version, HeldLease held) =>
+        Prolong(held.Record, version) is var (renewed, ttl)
+            ? new PreparedRenewal(version, held with { Record = renewed }, ToGrant(renewed, ttl, held.Token))
+            : null;
+
+    private void AddTo(AtomicWrite unit, PreparedRenewal renewal)
+    {
+        using (unit.ChargeTo(renewal.Held.Record.Account, QuotaClass.Exempt))
+        {
+            unit.SetData(_path, renewal.Held.Record.ToBytes(), renewal.ExpectedVersion);
+        }
+
+        terms.Along?.Invoke(unit);
+        record?.AddTo(unit, LeaseOutcome.Of(renewal.Grant.LeaseId, (long)renewal.Grant.Ttl.TotalMilliseconds));
+    }
+
+    private LockGrant Complete(PreparedRenewal renewal)
+    {
+        LeaseRecord renewed = renewal.Held.Record;
+        observer.Observe(_path, renewal.ExpectedVersion + 1, renewed.Lease, expiry, renewal.Held, renewed.Age);
+
+        // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
+        return clock.GetElapsedTime(_arrived) > renewal.Grant.Ttl / 2
+            ? throw new EffectUnknownException("The lease was renewed, but the response took more than half of its TTL. Renew it again.")
+            : renewal.Grant;
+    }
+
+    private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
+
+    private async Task<(int Version, HeldLease Held)?> ReadAsync(Deadline deadline, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return (await leaseReader.FindAsync([lease], deadline))[0] is { } found ? (found.Version, found.Held) : null;
+    }
+
+    private LockGrant ToGrant(LeaseRecord renewed, TimeSpan lasting, long token) =>
+        lease.ToGrant(renewed, token, lasting, terms.Waited, clock.GetUtcNow() + lasting - clock.GetElapsedTime(_arrived));
+
+    private sealed record PreparedRenewal(int ExpectedVersion, HeldLease Held, LockGrant Grant);
+
+    /// <summary>The renewal as part of a transaction, which reads the lease's znode again after every conflict.</summary>
+    private sealed class RenewalParticipant(Renewal renewal) : TransactionParticipant(renewal._path)
+    {
+        /// <summary>Null if the lease has ended or cannot be renewed.</summary>
+        internal PreparedRenewal? Prepared { get; private set; }
+
+        internal override IReadOnlyList<string> Nodes => [Resource];
+
+        internal override Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+        {
+            Prepared =
+                nodes[0] is { } node && LeaseRecord.Parse(node.Data) is { } stored
+                    ? renewal.Prepare(node.Stat.Version, new HeldLease(stored, node.Stat.CreatedZxid))
+                    : null;
+            return Task.CompletedTask;
+        }
+
+        internal override void AddTo(AtomicWrite unit) => renewal.AddTo(unit, Prepared!);
+    }
+}
+
+/// <summary>The parameters of a renewal.</summary>
+/// <param name="Ttl">The requested duration from now; null for the lease's stored TTL.</param>
+/// <param name="MayShorten">
+/// If true, the duration replaces the stored TTL, even if it is shorter. If false, the lease never gets shorter, because the client may
+/// rely on an earlier response.
+/// </param>
+/// <param name="Waited">
+/// The time between the request's arrival and this renewal. The client adds it to the TTL, which it counts from sending the request.
+/// </param>
+internal readonly record struct RenewTerms(TimeSpan? Ttl, bool MayShorten, TimeSpan Waited = default)
+{
+    /// <summary>Whether this is a reentrant acquire, which raises the stored TTL if the requested duration is longer.</summary>
+    internal bool IsReentrant { get; init; }
+
+    /// <summary>Adds further operations to the renewal's transaction; null for none.</summary>
+    internal Action<AtomicWrite>? Along { get; init; }
+}
+
+/// <summary>Creates the <see cref="Renewal"/> for each renewal.</summary>
+internal sealed class RenewalFactory(
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    TransactionRunner transactions,
+    CommitPipelines pipelines,
+    TimeProvider clock
+)
+{
+    internal Renewal Create(Lease lease, RenewTerms terms, IdempotencyRecord? record) =>
+        new(leaseStore, leaseReader, observer, expiry, transactions, pipelines, clock, lease, terms, record);
+}

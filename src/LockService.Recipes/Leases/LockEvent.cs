@@ -1,0 +1,72 @@
+namespace LockService.Recipes.Leases;
+
+/// <summary>An event in the stream of a lock.</summary>
+/// <param name="Type">What happened.</param>
+/// <param name="Name">The lock's name.</param>
+public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEvent
+{
+    /// <inheritdoc/>
+    public override bool IsResync => Type == LockEventType.Resync;
+
+    /// <summary>The name of the holder or waiter; null for <see cref="LockEventType.Resync"/>, and for a lease whose end was missed.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Exclusive or shared; null for <see cref="LockEventType.Resync"/>, and for leases that are not of locks.</summary>
+    public LockMode? Mode { get; init; }
+
+    /// <summary>The holder's fencing token; null if the event is not about a lease.</summary>
+    public long? FencingToken { get; init; }
+
+    /// <summary>The lease's approximate remaining time. Set for grants, renewals and <see cref="LockEventType.ExpiringSoon"/>.</summary>
+    public TimeSpan? Remaining { get; init; }
+
+    /// <summary>The whole state of the lock; only for <see cref="LockEventType.Resync"/>.</summary>
+    public LockState? State { get; init; }
+
+    /// <summary>An election leader's value as JSON.</summary>
+    internal string? Value { get; init; }
+
+    /// <summary>The semaphore permits that are held or requested.</summary>
+    internal int Permits { get; init; }
+
+    /// <summary>The pool members of the lease.</summary>
+    internal IReadOnlyList<string>? PoolMembers { get; init; }
+
+    /// <summary>
+    /// The name of the lease's znode, which is a secret. In a resync event, it is set only if just this lease's events were missed.
+    /// </summary>
+    internal string? Lease { get; init; }
+}
+
+/// <summary>The types of events of a lock or semaphore.</summary>
+public enum LockEventType
+{
+    /// <summary>
+    /// Carries the current state, because earlier events may have been missed. It is the first event of every new stream.
+    /// </summary>
+    Resync,
+
+    /// <summary>A client has joined the queue.</summary>
+    Queued,
+
+    /// <summary>A client was granted a lease.</summary>
+    Acquired,
+
+    /// <summary>A lease was renewed.</summary>
+    Renewed,
+
+    /// <summary>A lease is close to its expiry; see <see cref="CoordinationOptions.ExpiringSoonPercent"/>.</summary>
+    ExpiringSoon,
+
+    /// <summary>A holder has released its lease.</summary>
+    Released,
+
+    /// <summary>A lease has expired.</summary>
+    Expired,
+
+    /// <summary>The lock was revoked.</summary>
+    Revoked,
+
+    /// <summary>An election's leader has proclaimed a new value. Locks never have this event.</summary>
+    Announced,
+}

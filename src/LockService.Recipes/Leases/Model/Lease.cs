@@ -1,0 +1,81 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Text;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>A parsed lease id. The lease itself may have ended or may never have existed.</summary>
+/// <remarks>
+/// The id contains the names of the resource and of the lease's znode, so any instance can find the lease. It is also the secret that
+/// authorizes renewal and release, so it must never appear in logs or in the state of a resource.
+/// </remarks>
+/// <param name="Resource">The leased resource; for a multi-lock lease, the first lock by name.</param>
+/// <param name="Node">The name of the lease's znode: a letter for the kind, followed by random characters.</param>
+internal sealed record Lease(LeaseResource Resource, string Node)
+{
+    /// <summary>22 base64 characters have 132 bits of entropy.</summary>
+    private const int RandomCharacters = 22;
+
+    private static readonly SearchValues<char> s_characters = SearchValues.Create(RandomSource.Characters);
+
+    /// <summary>The characters that mean the same in a URL's path and query whether or not they are percent-encoded.</summary>
+    private static readonly SearchValues<char> s_urlSafe = SearchValues.Create(RandomSource.Characters + ".:@~");
+
+    internal string Path { get; } = Resource.Child(Node);
+
+    internal string Id => IdOf(Node, Resource.Name);
+
+    /// <summary>Whether the lease was acquired as a multi-lock, even if it covers only one lock.</summary>
+    internal bool IsOfSeveralLocks => Node[0] == LeaseKind.MultiLock.Code;
+
+    /// <summary>
+    /// Builds the response. The client may rely on the lease for <paramref name="waited"/> plus <paramref name="ttl"/> after it sent the
+    /// request.
+    /// </summary>
+    internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
+        new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt)
+        {
+            Locks = record.Locks,
+            Permits = record.Permits,
+            PoolMembers = record.PoolMembers,
+        };
+
+    /// <summary>Draws a znode name. Names are never reused, which protects against the ABA problem.</summary>
+    internal static string NewNode(LeaseKind kind) => kind.Code + RandomSource.Text(RandomCharacters);
+
+    /// <summary>Distinguishes lease znodes from the other children of a resource, such as lock delays and notices.</summary>
+    internal static bool IsNode(ReadOnlySpan<char> name) =>
+        name.Length == RandomCharacters + 1 && LeaseKind.Of(name[0]) is not null && !name.ContainsAnyExcept(s_characters);
+
+    /// <summary>
+    /// Returns <c>node.name</c>, or <c>node~base64url(name)</c> if the name has other characters than letters, digits and <c>-_.:@~</c>. Clients can
+    /// therefore paste any lease id into a URL or a JSON string without escaping it.
+    /// </summary>
+    internal static string IdOf(string node, string resource) =>
+        resource.AsSpan().ContainsAnyExcept(s_urlSafe)
+            ? $"{node}~{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(resource))}"
+            : $"{node}.{resource}";
+
+    /// <returns>Null if the id is malformed.</returns>
+    internal static Lease? Parse(string root, string id)
+    {
+        const int NodeLength = RandomCharacters + 1;
+        if (id.Length <= NodeLength || !IsNode(id.AsSpan(0, NodeLength)))
+        {
+            return null;
+        }
+
+        string node = id[..NodeLength];
+        string name = id[(NodeLength + 1)..];
+        if (id[NodeLength] == '~' && Base64Url.IsValid(name))
+        {
+            name = Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name));
+        }
+
+        // Encoding the id again rejects every other spelling, so that each lease has exactly one id.
+        return ResourceName.IsValid(name) && IdOf(node, name) == id
+            ? new Lease(new LeaseResource(root, LeaseKind.Of(id[0])!, name), node)
+            : null;
+    }
+}

@@ -1,0 +1,36 @@
+using System.Text;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>A kind of resource that can be leased.</summary>
+/// <param name="Name">The singular noun for messages.</param>
+/// <param name="Folder">The parent znode of all resources of this kind, below the root.</param>
+/// <param name="Code">The first letter of the kind's lease ids.</param>
+internal sealed record LeaseKind(string Name, string Folder, char Code)
+{
+    internal static readonly LeaseKind Lock = new("lock", "locks", 'l');
+
+    /// <summary>One lease on several ordinary locks.</summary>
+    internal static readonly LeaseKind MultiLock = new("multilock", "locks", 'm');
+
+    internal static readonly LeaseKind Election = new("election", "elections", 'e');
+
+    internal static readonly LeaseKind Semaphore = new("semaphore", "semaphores", 's');
+
+    /// <summary>Membership in a group. It has no queue.</summary>
+    internal static readonly LeaseKind Group = new("group", "groups", 'g');
+
+    internal static readonly LeaseKind Once = new("once", "once", 'o');
+
+    /// <summary>One kind for each folder, so without <see cref="MultiLock"/>.</summary>
+    internal static readonly IReadOnlyList<LeaseKind> All = [Lock, Election, Semaphore, Group, Once];
+
+    /// <summary>The kinds whose znodes contain a <see cref="LeaseQueue"/>.</summary>
+    internal static readonly IReadOnlyList<LeaseKind> Queued = [Lock, Election, Semaphore, Once];
+
+    /// <summary>The prefix that identifies the data of a group's znode.</summary>
+    internal byte[] Mark { get; } = Encoding.ASCII.GetBytes(Name);
+
+    /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>
+    internal static LeaseKind? Of(char code) => code == MultiLock.Code ? MultiLock : All.FirstOrDefault(kind => kind.Code == code);
+}

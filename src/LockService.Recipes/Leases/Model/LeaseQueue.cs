@@ -1,0 +1,409 @@
+using System.Diagnostics;
+using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>
+/// The holders and waiters of one resource, which is the content of its znode. The record is immutable, and its methods are pure functions
+/// that return the next state.
+/// </summary>
+/// <remarks>
+/// <para>
+/// <see cref="Advance"/> is the only rule for who is next: a waiter is granted its lease if it is compatible with the holders and no waiter
+/// ahead of it is blocked. So readers cannot starve a writer, and small semaphore requests cannot starve a large one. Only a higher
+/// priority overtakes (<see cref="PriorityOrder"/>). Paused waiters are skipped and keep their positions.
+/// </para>
+/// <para>
+/// Invariant: an exclusive lease has no other lease beside it. A semaphore's grants never exceed its limit, although lowering the limit can
+/// leave more permits held.
+/// </para>
+/// <para>Members marked <see cref="JsonIgnoreAttribute"/> are derived, or describe the pending write and are cleared after it.</para>
+/// </remarks>
+internal sealed record LeaseQueue
+{
+    /// <summary>The most waiters of one resource. Every change rewrites all of them, so further requests are rejected.</summary>
+    internal const int MaxWaiters = 1_000;
+
+    /// <summary>The limit on the total size of the waiters, including their metadata.</summary>
+    internal const int MaxBytes = 256 * 1024;
+
+    /// <summary>The most holders of one resource. Every change rewrites all of them.</summary>
+    internal const int MaxHolders = 5_000;
+
+    /// <summary>The most grants in one transaction. Another write follows if more waiters are eligible.</summary>
+    internal const int MaxGrants = 50;
+
+    internal static readonly LeaseQueue Empty = new();
+
+    /// <summary>A semaphore's limit; null for other kinds, and for a semaphore that does not exist.</summary>
+    public PermitLimit? Limit { get; init; }
+
+    public Holder[] Holders { get; init; } = [];
+
+    /// <summary>The waiters in arrival order.</summary>
+    public Waiter[] Waiters { get; init; } = [];
+
+    /// <summary>How many waiters in a row have overtaken the oldest waiter. See <see cref="PriorityOrder"/>.</summary>
+    public int Overtakings { get; init; }
+
+    /// <summary>The current value of an election's leader, as JSON. If null, the value in the leader's lease applies.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>The name of the placeholder child, which exists while the queue has no holder.</summary>
+    public string? Keeper { get; init; }
+
+    /// <summary>The account that pays for this znode: the semaphore's creator, or else the latest waiter or holder.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>The leases that the pending write ends.</summary>
+    [JsonIgnore]
+    internal Ending[] Endings { get; init; } = [];
+
+    /// <summary>
+    /// The waiters that the pending write drops. Comparing the old and new state would miss a waiter that joins and is dropped in the same
+    /// write.
+    /// </summary>
+    [JsonIgnore]
+    internal string[] Dropped { get; init; } = [];
+
+    /// <summary>Whether there is nothing to store, so that the znode is deleted.</summary>
+    [JsonIgnore]
+    internal bool IsVacant => Holders.Length == 0 && Waiters.Length == 0 && Limit is not { IsSet: true };
+
+    /// <summary>The waiters in the order in which they will be served.</summary>
+    [JsonIgnore]
+    internal IReadOnlyList<Waiter> InGrantOrder => PriorityOrder.Of(Waiters, Overtakings);
+
+    /// <summary>The permits in use. In a pool, a held member that has since been removed from the pool does not count.</summary>
+    [JsonIgnore]
+    internal int Held => HeldBy(Holders);
+
+    [JsonIgnore]
+    internal bool IsFull => Filling >= 1;
+
+    /// <summary>The used fraction of the queue's capacity, by count or by size.</summary>
+    private double Filling =>
+        Math.Max((double)Waiters.Length / MaxWaiters, Waiters.Length > 16 ? (double)Waiters.Sum(one => one.Bytes) / MaxBytes : 0);
+
+    /// <summary>Creates a semaphore implicitly if the request names a limit, and checks the request against the limit.</summary>
+    /// <param name="queue">The semaphore's queue.</param>
+    /// <param name="permits">The requested permits.</param>
+    /// <param name="wanted">The limit that the request expects, or null.</param>
+    /// <returns>False if the semaphore cannot satisfy the request even when it is free.</returns>
+    internal static bool TryPrepare(ref LeaseQueue queue, int permits, int? wanted)
+    {
+        if (queue.Limit is null && wanted is { } first)
+        {
+            queue = queue with { Limit = new PermitLimit(first, Members: null, IsSet: false) };
+        }
+
+        return queue.Limit is { } limit && (wanted ?? limit.Permits) == limit.Permits && permits <= limit.Permits;
+    }
+
+    /// <summary>
+    /// Whether a retry may join a full queue, up to 125 % of its capacity. A retry can arrive before the disconnect of the original is
+    /// noticed, and must be in the queue to inherit its position (<see cref="Pause"/>).
+    /// </summary>
+    internal bool HasRoomForRetry(Waiter newcomer) =>
+        newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
+
+    /// <summary>Appends a waiter. A retry replaces its paused original instead, and a conversion goes to the front.</summary>
+    internal LeaseQueue Enter(Waiter newcomer)
+    {
+        if (newcomer.Key is not null && Array.Exists(Holders, one => one.Grant?.HasSameKeyAs(newcomer) == true))
+        {
+            // The same write grants the original request and creates its idempotency record, so the retry will replay that record.
+            return this with { Dropped = [.. Dropped, newcomer.Node] };
+        }
+
+        int place = IndexOf(one => one.IsPaused && newcomer.MayReplace(one));
+        return place >= 0
+            ? this with
+            {
+                Waiters = [.. Waiters.Take(place), newcomer, .. Waiters.Skip(place + 1)],
+            }
+            : this with
+            {
+                Waiters = newcomer.Converts is null ? [.. Waiters, newcomer] : [newcomer, .. Waiters],
+            };
+    }
+
+    /// <summary>
+    /// Grants leases to all waiters whose turn has come. A waiter that must take its lease itself is only marked as called. Returns the
+    /// same object if nothing changes.
+    /// </summary>
+    internal LeaseQueue Advance()
+    {
+        if (
+            Waiters.Length == 0
+            || (
+                !Waiters[0].IsPaused
+                && !Waiters.Any(one => one.IsCalled || one.IsNamed || one.Priority > 0)
+                && !Fits(Waiters[0], [.. Holders])
+            )
+        )
+        {
+            return this;
+        }
+
+        List<Holder> holders = [.. Holders];
+        var waiters = new List<Waiter>(Waiters.Length);
+        string[] dropped = Dropped;
+        int called = 0;
+        bool isOpen = true;
+        bool isChanged = false;
+        int grants = Holders.Count(one => one.Grant is not null);
+        IReadOnlyList<Waiter> order = InGrantOrder;
+        bool isInOrder = ReferenceEquals(order, Waiters);
+        int overtakings = Overtakings;
+        HashSet<string>? served = isInOrder ? null : [];
+        foreach (Waiter waiter in order)
+        {
+            if (waiter.Key is not null && holders.Exists(one => one.Grant?.HasSameKeyAs(waiter) == true))
+            {
+                // A duplicate of a request that this write grants. It will replay the idempotency record.
+                dropped = [.. dropped, waiter.Node];
+                isChanged = true;
+                continue;
+            }
+
+            bool isNext = isOpen && !waiter.IsPaused && Fits(waiter, holders) && grants < MaxGrants;
+            isOpen &= isNext || waiter.IsPaused;
+            if (isNext && !waiter.IsJoint && !waiter.IsNamed)
+            {
+                overtakings = served is null
+                    ? 0
+                    : PriorityOrder.After(overtakings, waiter, Waiters.FirstOrDefault(one => !one.IsPaused && !served.Contains(one.Node)));
+                served?.Add(waiter.Node);
+                holders.Add(Holder.Of(waiter, Allot(waiter.Lease.Permits, holders)));
+                grants++;
+                isChanged = true;
+                continue;
+            }
+
+            if (isNext)
+            {
+                // A called waiter blocks later waiters like a holder, so add it temporarily. Grant stays null: it has no lease yet, and its
+                // duplicate must remain in all queues.
+                holders.Add(Holder.Of(waiter, members: null) with { Grant = null });
+                called++;
+            }
+
+            isChanged |= waiter.IsCalled != isNext;
+            waiters.Add(waiter.IsCalled == isNext ? waiter : waiter with { IsCalled = isNext });
+        }
+
+        if (called > 0)
+        {
+            holders.RemoveAll(one => waiters.Exists(waiter => waiter.Node == one.Node));
+        }
+
+        if (!isInOrder)
+        {
+            // Store the remaining waiters in arrival order again.
+            var places = waiters.ToDictionary(one => one.Node);
+            waiters = [.. Waiters.Select(one => places.GetValueOrDefault(one.Node)).OfType<Waiter>()];
+        }
+
+        Debug.Assert(
+            holders.Count + waiters.Count + dropped.Length == Holders.Length + Waiters.Length + Dropped.Length,
+            "Every waiter is granted, dropped or kept."
+        );
+        return !isChanged
+            ? this
+            : this with
+            {
+                Holders = [.. holders],
+                Waiters = [.. waiters],
+                Overtakings = overtakings,
+                Dropped = dropped,
+            };
+    }
+
+    /// <summary>Whether the request is called or already holds its lease.</summary>
+    internal bool IsReadyFor(string node) => HolderOf(node) is not null || Waiters.Any(one => one.Node == node && one.IsCalled);
+
+    /// <summary>Grants the lease to a called waiter, and drops the duplicates of its request.</summary>
+    internal LeaseQueue Take(string node) =>
+        IndexOf(one => one.Node == node) is var place and >= 0
+            ? (
+                this with
+                {
+                    Holders = [.. Holders, Holder.Of(Waiters[place], members: null)],
+                    Waiters = Without(place),
+                    Overtakings = PriorityOrder.After(Overtakings, Waiters[place], Waiters.FirstOrDefault(one => !one.IsPaused)),
+                }
+            ).Drop(Waiters[place].HasSameKeyAs)
+            : this;
+
+    /// <summary>Changes the mode of the lease that a called waiter converts. After a downgrade, waiting readers are granted too.</summary>
+    internal LeaseQueue Convert(string node, Rewrite? rewrite = null) =>
+        IndexOf(one => one.Node == node) is var place and >= 0 && Waiters[place] is var waiter
+            ? (
+                this with
+                {
+                    Holders =
+                    [
+                        .. Holders.Select(one =>
+                            one.Node == waiter.Converts
+                                ? one with
+                                {
+                                    Mode = waiter.Lease.Mode,
+                                    Token = 0,
+                                    Grant = waiter,
+                                    Rewrite = rewrite,
+                                }
+                                : one
+                        ),
+                    ],
+                    Waiters = Without(place),
+                }
+            ).Advance()
+            : this;
+
+    /// <summary>Whether another holder is waiting to convert. Two upgrades would wait for each other forever.</summary>
+    internal bool IsConvertedBesides(string holder) => Waiters.Any(one => one.Converts is { } other && other != holder);
+
+    internal LeaseQueue Leave(string node) =>
+        IndexOf(one => one.Node == node) is var place and >= 0 ? this with { Waiters = Without(place) } : this;
+
+    /// <summary>Replaces a waiter in its position. Does nothing if it is not in the queue.</summary>
+    internal LeaseQueue Update(string node, Func<Waiter, Waiter> change) =>
+        IndexOf(one => one.Node == node) is var place and >= 0
+            ? this with
+            {
+                Waiters = [.. Waiters.Take(place), change(Waiters[place]), .. Waiters.Skip(place + 1)],
+            }
+            : this;
+
+    /// <summary>
+    /// Removes a holder if it exists, adds its lock delay, and drops its pending conversion. Does not grant the next lease.
+    /// </summary>
+    internal LeaseQueue End(Ending ending)
+    {
+        if (ending.IsRejected || HolderOf(ending.Node) is not { } holder)
+        {
+            return this;
+        }
+
+        IEnumerable<Holder> left = Holders.Where(one => one != holder);
+        return Drop(one => one.Converts == holder.Node) with
+        {
+            Holders = ending.Delay is { } delay ? [.. left, delay] : [.. left],
+            Endings = [.. Endings, ending],
+            Value = null,
+        };
+    }
+
+    /// <summary>
+    /// Names an election's successor, which goes ahead of all other waiters. It must take the lease itself, because its host may have
+    /// vanished.
+    /// </summary>
+    /// <param name="preferences">Selects the successor. The first predicate that matches an active waiter wins.</param>
+    internal LeaseQueue Name(params ReadOnlySpan<Func<Waiter, bool>> preferences)
+    {
+        foreach (Func<Waiter, bool> isWanted in preferences)
+        {
+            if (Waiters.FirstOrDefault(one => !one.IsPaused && isWanted(one)) is { } named)
+            {
+                return Update(named.Node, one => one with { IsNamed = true });
+            }
+        }
+
+        return this;
+    }
+
+    /// <summary>
+    /// Pauses or resumes a waiter. If a retry of its request is waiting further back, pausing gives the position to the retry.
+    /// </summary>
+    internal LeaseQueue Pause(string node, bool isPaused)
+    {
+        int place = IndexOf(one => one.Node == node);
+        int twin = place >= 0 && isPaused ? IndexOf(one => one.Node != node && !one.IsPaused && one.MayReplace(Waiters[place])) : -1;
+        return twin > place
+            ? (
+                this with
+                {
+                    Waiters = [.. Waiters.Take(place), Waiters[twin], .. Waiters.Skip(place + 1).Where(one => one != Waiters[twin])],
+                }
+            )
+            : Update(node, one => one with { IsPaused = isPaused });
+    }
+
+    /// <summary>Sets or removes the limit, and drops the waiters that request more permits than it allows.</summary>
+    internal LeaseQueue SetLimit(PermitLimit? limit) => Drop(one => one.Lease.Permits > (limit?.Permits ?? 0)) with { Limit = limit };
+
+    internal Waiter? WaiterOf(string node) => Array.Find(Waiters, one => one.Node == node);
+
+    internal Holder? HolderOf(string node)
+    {
+        foreach (Holder holder in Holders)
+        {
+            if (holder.Node == node)
+            {
+                return holder;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether the waiter is compatible with the holders, regardless of the waiters ahead of it.</summary>
+    private bool Fits(Waiter waiter, List<Holder> holders)
+    {
+        if (holders.Count >= MaxHolders || holders.Exists(one => one.IsDelay))
+        {
+            return false;
+        }
+
+        return waiter.Converts is { } own ? holders.TrueForAll(one => one.Node == own)
+            : waiter.Lease.Permits > 0 ? HeldBy(holders) + waiter.Lease.Permits <= (Limit?.Permits ?? 0)
+            : waiter.Lease.Mode == LockMode.Shared ? holders.TrueForAll(one => one.Mode == LockMode.Shared)
+            : holders.Count == 0;
+    }
+
+    private int HeldBy(IReadOnlyCollection<Holder> holders) =>
+        Limit?.Members is { } members
+            ? holders.Sum(one => one.Members?.Count(members.Contains) ?? one.Permits)
+            : holders.Sum(one => one.Permits);
+
+    private string[]? Allot(int permits, List<Holder> holders) =>
+        Limit?.Members is { } members ? [.. members.Except(holders.SelectMany(one => one.Members ?? [])).Take(permits)] : null;
+
+    /// <summary>Removes waiters, and records them in <see cref="Dropped"/> so that they are notified.</summary>
+    private LeaseQueue Drop(Func<Waiter, bool> isDropped) =>
+        Waiters.Any(isDropped)
+            ? this with
+            {
+                Waiters = [.. Waiters.Where(one => !isDropped(one))],
+                Dropped = [.. Dropped, .. Waiters.Where(isDropped).Select(one => one.Node)],
+            }
+            : this;
+
+    private Waiter[] Without(int place) => [.. Waiters.Take(place), .. Waiters.Skip(place + 1)];
+
+    private int IndexOf(Predicate<Waiter> isWanted) => Array.FindIndex(Waiters, isWanted);
+
+    internal static LeaseQueue? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseQueue);
+
+    internal byte[] ToBytes() => StoredJson.Serialize(this, LeaseRecordJson.Default.LeaseQueue);
+}
+
+/// <summary>The limit of a semaphore.</summary>
+/// <param name="Permits">The number of permits.</param>
+/// <param name="Members">The members of a pool; null for a plain semaphore.</param>
+/// <param name="IsSet">
+/// True if the limit was set explicitly and persists. False if it came from an acquire request and lasts only while the semaphore is in
+/// use.
+/// </param>
+/// <param name="SetBy">The zxid of the write that set the limit. That write itself stores 0, like <see cref="Holder.Token"/>.</param>
+internal sealed record PermitLimit(int Permits, IReadOnlyList<string>? Members, bool IsSet, long SetBy = 0)
+{
+    /// <summary>The account that set the limit, or null.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>The approximate size in the znode.</summary>
+    [JsonIgnore]
+    internal int Bytes => 64 + (Members?.Sum(member => member.Length + 3) ?? 0);
+}

@@ -1,0 +1,120 @@
+using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>
+/// The content of a lease's znode. A renewal rewrites only this znode, so it does not conflict with changes to the queue.
+/// </summary>
+internal sealed record LeaseRecord
+{
+    /// <summary>The holder's display name.</summary>
+    public required string Owner { get; init; }
+
+    /// <summary>The authenticated principal; null without authentication.</summary>
+    public string? Principal { get; init; }
+
+    /// <summary>The <see cref="StoreAccount.CurrentId"/> that pays for the lease and for the lock delay after it, or null.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>
+    /// The TTL in milliseconds; 0 for a znode that does not expire by itself, such as a secondary znode of a multi-lock lease.
+    /// </summary>
+    public long TtlMs { get; init; }
+
+    /// <summary>
+    /// Milliseconds added to the TTL until the next renewal. Positive if an earlier response promised more time, and negative if the
+    /// maximum hold time cuts the lease short.
+    /// </summary>
+    public long GraceMs { get; init; }
+
+    /// <summary>The maximum hold time in milliseconds since the grant; 0 for no limit.</summary>
+    public long MaxHoldMs { get; init; }
+
+    /// <summary>A lower bound of the milliseconds between the grant and this version. Maintained only with a maximum hold time.</summary>
+    public long HeldMs { get; init; }
+
+    /// <summary>The lock delay in milliseconds: how long the lock stays unavailable after this lease expires or is revoked.</summary>
+    public long DelayMs { get; init; }
+
+    /// <summary>
+    /// The minimum hold time in milliseconds: an earlier release keeps the lock unavailable until this long after the grant.
+    /// </summary>
+    public long MinHoldMs { get; init; }
+
+    /// <summary>For the delay that completes a minimum hold, its end on the shared clock. Otherwise, or if that is unknown, 0.</summary>
+    public long OpensAt { get; init; }
+
+    /// <summary>Exclusive or shared. Ignored for semaphores.</summary>
+    public LockMode Mode { get; init; }
+
+    /// <summary>The number of semaphore permits; 0 for other kinds.</summary>
+    public int Permits { get; init; }
+
+    /// <summary>The pool members that the lease holds; null unless the semaphore is a pool.</summary>
+    public IReadOnlyList<string>? PoolMembers { get; init; }
+
+    /// <summary>The client's metadata, or null.</summary>
+    public IReadOnlyDictionary<string, string>? Metadata { get; init; }
+
+    /// <summary>The initial value of a leader or group member as JSON, or null. <see cref="LeaseQueue.Value"/> overrides it.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>
+    /// In the primary znode of a multi-lock lease, all its locks sorted by name; otherwise null. The lease has a znode of the same name
+    /// under each lock.
+    /// </summary>
+    public IReadOnlyList<LockMember>? Locks { get; init; }
+
+    /// <summary>In a secondary znode of a multi-lock lease, the name of the lock that has the primary znode; otherwise null.</summary>
+    public string? Primary { get; init; }
+
+    /// <summary>For a group member, the sibling znode that reserves the member's name; otherwise null.</summary>
+    public string? MemberNode { get; init; }
+
+    /// <summary>
+    /// Whether the lease has changed its mode. Its fencing token is then <see cref="Holder.Token"/>, not this znode's czxid.
+    /// </summary>
+    public bool IsConverted { get; init; }
+
+    /// <summary>The wall-clock time of the grant, or of a waiter's arrival. For display only.</summary>
+    public DateTimeOffset Since { get; init; }
+
+    /// <summary>The id of the instance that received the acquire request.</summary>
+    public required string Instance { get; init; }
+
+    /// <summary>How long the lease lasts after this version was written.</summary>
+    [JsonIgnore]
+    internal TimeSpan Lease => TimeSpan.FromMilliseconds(TtlMs + GraceMs);
+
+    [JsonIgnore]
+    internal TimeSpan Age => TimeSpan.FromMilliseconds(HeldMs);
+
+    internal byte[] ToBytes() => StoredJson.Serialize(this, LeaseRecordJson.Default.LeaseRecord);
+
+    /// <summary>Parses a znode's data. Returns null if it is not a lease record.</summary>
+    internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
+
+    /// <summary>The paths of all znodes of the lease, starting with the primary one. They are created and deleted atomically.</summary>
+    internal IReadOnlyList<string> NodesOf(string path)
+    {
+        string node = LeaseResource.NameOf(path);
+        string resource = LeaseResource.PathOf(path);
+        return Locks is not null ? [.. Locks.Select(one => $"{LeaseResource.PathOf(resource)}/{ResourceName.ToNode(one.Name)}/{node}")]
+            : MemberNode is not null ? [path, $"{resource}/{MemberNode}"]
+            : [path];
+    }
+}
+
+/// <summary>The content of a lease's znode, cached with its version so that a renewal need not read it.</summary>
+internal sealed record HeldLease(LeaseRecord Record, long Token);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
+[JsonSerializable(typeof(LeaseRecord))]
+[JsonSerializable(typeof(LeaseQueue))]
+[JsonSerializable(typeof(SavedLeaseTime[]))]
+[JsonSerializable(typeof(bool))]
+internal sealed partial class LeaseRecordJson : JsonSerializerContext;

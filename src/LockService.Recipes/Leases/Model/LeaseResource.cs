@@ -1,0 +1,35 @@
+using LockService.Recipes.Store;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>Identifies a lock, semaphore, election, group or once key. Its leases are children of its znode.</summary>
+internal sealed class LeaseResource(string root, LeaseKind kind, string name)
+{
+    internal LeaseKind Kind => kind;
+
+    /// <summary>The name in the API, before it is escaped for ZooKeeper.</summary>
+    internal string Name => name;
+
+    internal string Path { get; } = $"{root}/{kind.Folder}/{ResourceName.ToNode(name)}";
+
+    internal static string Parent(string root, LeaseKind kind) => $"{root}/{kind.Folder}";
+
+    /// <summary>Returns another resource of the same kind.</summary>
+    internal LeaseResource Sibling(string other) => new(root, kind, other);
+
+    internal string Child(string node) => $"{Path}/{node}";
+
+    /// <summary>The znodes of the leases and lock delays in a state of this resource.</summary>
+    internal IEnumerable<string> HolderPaths(LeaseQueue queue) => queue.Holders.Select(holder => Child(holder.Node));
+
+    /// <summary>Returns the parent path, such as the resource of a lease.</summary>
+    internal static string PathOf(string lease) => lease[..lease.LastIndexOf('/')];
+
+    /// <summary>Returns the unescaped last segment of a path.</summary>
+    internal static string NameOf(string path) => ResourceName.OfNode(path[(path.LastIndexOf('/') + 1)..]);
+
+    /// <summary>Creates the parent znode of all resources of this kind, if it is missing.</summary>
+    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
+        NodeTree.EnsureAsync(client, Parent(root, kind), default, cancellationToken);
+}

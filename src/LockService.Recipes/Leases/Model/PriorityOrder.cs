@@ -1,0 +1,62 @@
+namespace LockService.Recipes.Leases.Model;
+
+/// <summary>
+/// The order in which waiters are served: by priority, and in arrival order within a priority. To prevent starvation, the oldest waiter is
+/// served after it has been overtaken <see cref="MaxOvertakings"/> times in a row.
+/// </summary>
+internal static class PriorityOrder
+{
+    internal const int MaxOvertakings = 9;
+
+    /// <summary>Sorts waiters into serving order. Returns the same list if no waiter has a priority or is a named successor.</summary>
+    /// <param name="waiters">The waiters in arrival order.</param>
+    /// <param name="overtakings">How often the oldest waiter has already been overtaken.</param>
+    internal static IReadOnlyList<Waiter> Of(IReadOnlyList<Waiter> waiters, int overtakings)
+    {
+        if (!waiters.Any(one => one.Priority > 0 || one.IsNamed))
+        {
+            return waiters;
+        }
+
+        Waiter[] ranked = [.. waiters.OrderByDescending(RankOf)];
+        var order = new List<Waiter>(ranked.Length);
+        var placed = new HashSet<string>(ranked.Length);
+        for (int oldest = 0, highest = 0; order.Count < ranked.Length; )
+        {
+            while (oldest < ranked.Length && (waiters[oldest].IsPaused || placed.Contains(waiters[oldest].Node)))
+            {
+                oldest++;
+            }
+
+            while (placed.Contains(ranked[highest].Node))
+            {
+                highest++;
+            }
+
+            Waiter? longest = oldest < ranked.Length ? waiters[oldest] : null;
+            Waiter next = longest is not null && overtakings >= MaxOvertakings && !ranked[highest].IsNamed ? longest : ranked[highest];
+            overtakings = next.IsPaused ? overtakings : After(overtakings, next, longest);
+            placed.Add(next.Node);
+            order.Add(next);
+        }
+
+        return order;
+    }
+
+    /// <summary>Returns the number of overtakings after one more waiter is served.</summary>
+    /// <param name="overtakings">The number before.</param>
+    /// <param name="next">The waiter that is served.</param>
+    /// <param name="longest">The oldest waiter that is not paused, or null.</param>
+    internal static int After(int overtakings, Waiter next, Waiter? longest) =>
+        longest is null || longest.Node == next.Node ? 0
+        : next.Priority > longest.Priority ? Math.Min(overtakings + 1, MaxOvertakings)
+        : overtakings;
+
+    /// <summary>
+    /// A named successor ranks highest, then a conversion, which would otherwise wait behind waiters that its own lease blocks.
+    /// </summary>
+    private static int RankOf(Waiter waiter) =>
+        waiter.IsNamed ? int.MaxValue
+        : waiter.Converts is not null ? int.MaxValue - 1
+        : waiter.Priority;
+}

@@ -1,0 +1,245 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Persistence;
+
+/// <summary>Reads and repairs the resources of one kind, such as all locks.</summary>
+/// <remarks>
+/// <code>
+/// &lt;root&gt;/locks/&lt;name&gt;           holders and waiters (<see cref="LeaseQueue"/>); deleted when it is empty
+/// &lt;root&gt;/locks/&lt;name&gt;/&lt;lease&gt;   one lease (<see cref="LeaseRecord"/>); its czxid is the fencing token
+/// &lt;root&gt;/places/&lt;id&gt;            ephemeral; one for each session of an instance (<see cref="InstanceLiveness"/>)
+/// &lt;root&gt;/granted/&lt;lease&gt;        created and deleted in one transaction (<c>RemoteGrantWatcher</c>)
+/// </code>
+/// Invariant: a lease's znode exists exactly as long as the queue lists the lease as a holder. Only a change made directly in ZooKeeper can
+/// break this, and the repair methods restore it.
+/// </remarks>
+internal sealed class LeaseDirectory
+{
+    private readonly LeaseObserver _observer;
+    private readonly Lazy<IExpiryHandler> _expiry;
+    private readonly BoundKeysReader _boundKeys;
+    private readonly CommitPipelines _pipelines;
+    private readonly InstanceLiveness _liveness;
+    private readonly InstanceLifetime _lifetime;
+    private readonly CoordinationOptions _options;
+    private readonly LeaseKind _kind;
+    private readonly LeaseNodes _nodes;
+    private readonly ParkedWaiters _parked;
+
+    internal LeaseDirectory(
+        LeaseStore leaseStore,
+        LocalWaiters localWaiters,
+        LeaseObserver observer,
+        Lazy<IExpiryHandler> expiry,
+        BoundKeysReader boundKeys,
+        LeaseMetrics metrics,
+        DocumentDirectoryFactory directories,
+        IdempotentRequests idempotency,
+        StoreReader store,
+        CommitPipelines pipelines,
+        InstanceLiveness liveness,
+        BackgroundCleanups cleanups,
+        SharedClock sharedClock,
+        InstanceLifetime lifetime,
+        CoordinationOptions options,
+        TimeProvider clock,
+        LeaseKind kind
+    )
+    {
+        _observer = observer;
+        _expiry = expiry;
+        _boundKeys = boundKeys;
+        _pipelines = pipelines;
+        _liveness = liveness;
+        _lifetime = lifetime;
+        _options = options;
+        _kind = kind;
+        _nodes = new LeaseNodes(
+            localWaiters,
+            observer,
+            expiry,
+            boundKeys,
+            metrics,
+            idempotency,
+            store,
+            pipelines,
+            cleanups,
+            sharedClock,
+            lifetime,
+            options,
+            clock,
+            this
+        );
+        _parked = new ParkedWaiters(leaseStore, pipelines, cleanups, lifetime, clock);
+        Queues = directories.Create<LeaseQueue?, bool>(
+            new(kind.Folder, data => LeaseQueue.Parse(data), queue => queue!.ToBytes(), LeaseRecordJson.Default.Boolean)
+            {
+                IsVacant = queue => queue is null or { IsVacant: true },
+                Dependents = _nodes,
+                ReadAtOnce = 100,
+            }
+        );
+    }
+
+    internal LeaseKind Kind => _kind;
+
+    internal DocumentDirectory<LeaseQueue?, bool> Queues { get; }
+
+    internal LeaseResource this[string name]
+    {
+        get
+        {
+            ResourceName.ThrowIfInvalid(name);
+            return new LeaseResource(_options.Root, _kind, name);
+        }
+    }
+
+    /// <summary>Reads a queue, without the waiters that are known to be dead. Linearizable.</summary>
+    internal async Task<LeaseQueue> ReadAsync(string name, CancellationToken cancellationToken) =>
+        _nodes.Refresh((await Queues.GetAsync(name, cancellationToken)).Content) ?? LeaseQueue.Empty;
+
+    /// <summary>Parses a resource's znode. A missing or unreadable znode yields the empty queue.</summary>
+    internal LeaseQueue Parse(NodeData? node) =>
+        _nodes.ApplyZxid(node is null ? null : LeaseQueue.Parse(node.Data), node?.Stat.ModifiedZxid ?? 0) ?? LeaseQueue.Empty;
+
+    /// <summary>Records what must be deleted with a lease that is about to end; null if nothing is bound to it.</summary>
+    internal void SetBoundKeys(string lease, BoundKeys? bound) => _nodes.SetBoundKeys(lease, bound);
+
+    /// <summary>
+    /// Returns the current queue. If the waiter still refers to an earlier session of this instance, also updates it to
+    /// <paramref name="place"/>, so that other instances do not consider it dead.
+    /// </summary>
+    internal async Task<LeaseQueue> ReadAndRebindWaiterAsync(
+        string name,
+        string waiter,
+        string place,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        LeaseQueue seen = LeaseQueue.Empty;
+        await Queues.ChangeAsync(
+            name,
+            new DocumentChange<LeaseQueue?, bool>(
+                present =>
+                {
+                    seen = present.Content ?? LeaseQueue.Empty;
+                    return seen.Waiters.Any(one => one.Node == waiter && one.Place != place && one.Place != ParkedWaiters.ParkedPlace)
+                        ? new(true, seen.Update(waiter, one => one with { Place = place }), true)
+                        : new(false, present.Content, false);
+                },
+                endsWrite: false,
+                deadline,
+                record: null
+            ),
+            cancellationToken
+        );
+        return seen;
+    }
+
+    /// <summary>Removes the waiters of dead instances, and grants the leases that can be granted.</summary>
+    internal async Task RecoverQueueAsync(string name, Deadline deadline)
+    {
+        // Read the queue before the live instances. In the other order, a waiter of an instance that starts in between would look dead.
+        LeaseQueue seen = await ReadAsync(name, CancellationToken.None);
+        _parked.Observe(this[name], seen);
+        HashSet<string> gone = [.. seen.Waiters.Select(one => one.Place).Where(place => place != ParkedWaiters.ParkedPlace)];
+        gone.ExceptWith(await _liveness.ListAliveAsync(deadline));
+        await Queues.ChangeAsync(
+            name,
+            new DocumentChange<LeaseQueue?, bool>(
+                present =>
+                {
+                    if (present.Content is not { } queue)
+                    {
+                        return new(false, present.Content, false);
+                    }
+
+                    // Clearing IsCalled makes Advance call the waiter again, which repeats its notification. Clearing IsNamed keeps an
+                    // unresponsive successor from blocking the election.
+                    bool isStuck = queue.Holders.Length == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
+                    LeaseQueue next = (
+                        isStuck
+                            ? queue with
+                            {
+                                Keeper = null,
+                                Waiters =
+                                [
+                                    .. queue
+                                        .Waiters.Where(one => !gone.Contains(one.Place))
+                                        .Select(one => one with { IsCalled = false, IsNamed = false }),
+                                ],
+                            }
+                            : queue
+                    ).Advance();
+                    return new(!ReferenceEquals(next, queue), next, true);
+                },
+                endsWrite: false,
+                deadline,
+                record: null
+            ),
+            CancellationToken.None
+        );
+    }
+
+    /// <summary>Deletes an expired lease znode if its queue does not list it.</summary>
+    internal async Task RemoveStrayAsync(Lease lease, int version)
+    {
+        if ((await ReadAsync(lease.Resource.Name, CancellationToken.None)).HolderOf(lease.Node) is null)
+        {
+            var unit = new AtomicWrite(lease.Resource.Path);
+            (await _boundKeys.ReadAsync([lease.Path], _pipelines.NewDeadline())).AddTo(unit);
+            await _pipelines.CommitAsync(unit.Delete(lease.Path, version), CancellationToken.None);
+        }
+    }
+
+    /// <summary>
+    /// Re-creates the children that the queue lists but that were deleted directly in ZooKeeper. Writes to the queue check or delete those
+    /// children, and would fail forever without them. The new znodes have a TTL of 1 ms, so they expire in the normal way.
+    /// </summary>
+    /// <returns>Whether a znode was created.</returns>
+    internal async Task<bool> RecreateMissingChildrenAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    {
+        LeaseQueue? queue = LeaseQueue.Parse((await client.GetDataAsync(path, cancellationToken))?.Data ?? default);
+        string[] nodes = [.. (queue?.Holders ?? []).Select(one => one.Node), .. queue?.Keeper is { } keeper ? (string[])[keeper] : []];
+        Task sync = client.SyncAsync(path, cancellationToken);
+        Task<ReadBatchResult> reading = client.ReadAsync(
+            nodes.Aggregate(new ReadBatch().GetData(path), (batch, node) => batch.GetData($"{path}/{node}")),
+            cancellationToken
+        );
+        await Task.WhenAll(sync, reading);
+        ReadBatchResult read = await reading;
+        if (read.Data(0) is not { } present || LeaseQueue.Parse(present.Data) is not { } latest)
+        {
+            return false;
+        }
+
+        var unit = new AtomicWrite(path, account: null) { IsExempt = true };
+        unit.Check(path, present.Stat.Version);
+        for (int i = 0; i < nodes.Length; i++)
+        {
+            if (read.Data(i + 1) is null && (latest.Keeper == nodes[i] || latest.HolderOf(nodes[i]) is not null))
+            {
+                var record = new LeaseRecord
+                {
+                    Owner = latest.HolderOf(nodes[i])?.Owner ?? "",
+                    TtlMs = 1,
+                    Instance = _lifetime.Id,
+                };
+                unit.Create($"{path}/{nodes[i]}", record.ToBytes(), CreateMode.Persistent);
+                _observer.Observe($"{path}/{nodes[i]}", 0, record.Lease, _expiry.Value);
+            }
+        }
+
+        return unit.Operations.Count > 1 && (await _pipelines.CommitAsync(unit, cancellationToken)).Committed;
+    }
+}

@@ -1,0 +1,570 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Persistence;
+
+/// <summary>
+/// Translates a change of a <see cref="LeaseQueue"/> into the other operations of the same transaction: lease znodes, idempotency records
+/// and notices. After the commit it notifies the local waiters.
+/// </summary>
+/// <remarks>
+/// <para>The engine calls these methods for every write:</para>
+/// <list type="number">
+/// <item><see cref="Refresh"/> applies local knowledge to the stored queue, before any decision.</item>
+/// <item><see cref="PrepareWrite"/> completes the decided queue with times, the paying account and the placeholder.</item>
+/// <item><see cref="AddTo"/> adds the operations.</item>
+/// <item><see cref="OnCommitted"/> publishes the result, or <see cref="ResolveConflictAsync"/> prepares the next attempt.</item>
+/// </list>
+/// <para>
+/// Invariant: every write to an existing queue checks or deletes a uniquely named child of the state that it read. A znode's version
+/// restarts at 0 when it is re-created, so the version check alone would accept a stale write (the ABA problem).
+/// </para>
+/// <para>Threading: writes to different resources call this object concurrently. Its two dictionaries are only hints.</para>
+/// </remarks>
+internal sealed class LeaseNodes(
+    LocalWaiters localWaiters,
+    LeaseObserver observer,
+    Lazy<IExpiryHandler> expiry,
+    BoundKeysReader boundKeys,
+    LeaseMetrics metrics,
+    IdempotentRequests idempotency,
+    StoreReader store,
+    CommitPipelines pipelines,
+    BackgroundCleanups cleanups,
+    SharedClock sharedClock,
+    InstanceLifetime lifetime,
+    CoordinationOptions options,
+    TimeProvider clock,
+    LeaseDirectory directory
+) : DependentNodes<LeaseQueue?>
+{
+    /// <summary>The TTL of the placeholder of a queue that has waiters but no holder.</summary>
+    private static readonly TimeSpan s_keeperTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Bounds each dictionary. Forgetting an entry only costs another failed write.</summary>
+    private const int MaxNotes = 10_000;
+
+    /// <summary>
+    /// The ids of dead instance sessions, and the names of waiters whose requests were executed elsewhere. Neither is ever reused.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, bool> _gone = new();
+
+    /// <summary>What is bound to the leases that are about to end, by lease path.</summary>
+    private readonly ConcurrentDictionary<string, BoundKeys> _bound = new();
+
+    /// <summary>Records what must be deleted with a lease that is about to end; null if nothing is bound to it.</summary>
+    internal void SetBoundKeys(string lease, BoundKeys? bound)
+    {
+        if (bound is null)
+        {
+            _bound.TryRemove(lease, out _);
+        }
+        else
+        {
+            Note(_bound, lease, bound);
+        }
+    }
+
+    internal override LeaseQueue? Refresh(LeaseQueue? content)
+    {
+        if (content is null || content.Waiters.Length == 0)
+        {
+            return content;
+        }
+
+        bool isSame = true;
+        bool isAnyGone = !_gone.IsEmpty;
+        var waiters = new List<Waiter>(content.Waiters.Length);
+        foreach (Waiter waiter in content.Waiters)
+        {
+            if (isAnyGone && (_gone.ContainsKey(waiter.Place) || _gone.ContainsKey(waiter.Node)))
+            {
+                isSame = false;
+                continue;
+            }
+
+            bool isPaused = localWaiters.Find(waiter.Node)?.IsPaused ?? waiter.IsPaused;
+            isSame &= isPaused == waiter.IsPaused;
+            waiters.Add(isPaused == waiter.IsPaused ? waiter : waiter with { IsPaused = isPaused });
+        }
+
+        return isSame ? content : content with { Waiters = [.. waiters] };
+    }
+
+    internal override bool IsAboutToChange(string path, LeaseQueue? content) =>
+        content is not null
+        && (
+            content.Waiters.Any(one => localWaiters.Find(one.Node) is not null)
+            || content.Holders.Any(one => observer.IsObserved($"{path}/{one.Node}"))
+        );
+
+    internal override LeaseQueue? PrepareWrite(LeaseQueue? content)
+    {
+        if (content is null)
+        {
+            return null;
+        }
+
+        DateTimeOffset now = clock.GetUtcNow();
+        if (content.Holders.Any(one => one.Grant is not null))
+        {
+            content = content with
+            {
+                // Copy a new leader's value into the queue, because a reader may find the lease's znode already deleted.
+                Value = content.Value ?? content.Holders[^1].Grant?.Lease.Value,
+                Holders =
+                [
+                    .. content.Holders.Select(one =>
+                        one.Grant is { } grant
+                            ? one with
+                            {
+                                HeldFrom =
+                                    grant.Lease.MinHoldMs == 0 ? one.HeldFrom
+                                    : sharedClock.IsKnown ? sharedClock.Latest
+                                    : 0,
+                                Grant = grant with
+                                {
+                                    Lease = grant.Lease with { Since = now, PoolMembers = one.Members },
+                                    SentAt = clock.GetTimestamp(),
+                                },
+                            }
+                            : one
+                    ),
+                ],
+            };
+        }
+
+        string? account = content.Limit?.Account
+            ?? content.Waiters.LastOrDefault()?.Lease.Account
+            ?? content.Holders.LastOrDefault()?.Grant?.Lease.Account
+            ?? content.Account;
+        if (account != content.Account)
+        {
+            content = content with { Account = account };
+        }
+
+        Debug.Assert(
+            content.Waiters.DistinctBy(one => one.Node).Count() == content.Waiters.Length,
+            "A request waits only once in a queue."
+        );
+        bool isNeeded = content.Holders.Length == 0 && !content.IsVacant;
+        bool isTimed = content.Waiters.Length > 0;
+        return content.Keeper is { } keeper && isNeeded && Placeholder.IsTimed(keeper) == isTimed
+            ? content
+            : content with
+            {
+                Keeper = isNeeded ? Placeholder.New(isTimed) : null,
+            };
+    }
+
+    internal override string? AccountOf(LeaseQueue? content) => content?.Account;
+
+    /// <summary>A waiter must get an expired lock promptly, and every lost race delays that by a read and a write.</summary>
+    internal override bool IsUrgent(LeaseQueue? content) => content?.Endings.Any(ending => ending.Reason == LockEventType.Expired) == true;
+
+    internal override LeaseQueue? ApplyZxid(LeaseQueue? content, long zxid) =>
+        content is null
+            ? null
+            : content with
+            {
+                Endings = [],
+                Dropped = [],
+                Limit = content.Limit is { IsSet: true, SetBy: 0 } limit ? limit with { SetBy = zxid } : content.Limit,
+                Holders = content.Holders.Any(one => one.Token == 0 || one.Grant is not null)
+                    ?
+                    [
+                        .. content.Holders.Select(one =>
+                            one with
+                            {
+                                Token = one.Token == 0 ? zxid : one.Token,
+                                Grant = null,
+                                Record = null,
+                                Rewrite = null,
+                            }
+                        ),
+                    ]
+                    : content.Holders,
+            };
+
+    internal override void AddTo(AtomicWrite unit, string path, LeaseQueue? before, LeaseQueue? after)
+    {
+        LeaseQueue old = before ?? LeaseQueue.Empty;
+        bool isProved = before is null;
+        // Ending a lease and handing it over must work in a full store. Only new requests are subject to the quotas.
+        using AtomicWrite.ChargeScope exempt = unit.ChargeTo(after!.Account, QuotaClass.Exempt);
+        DeclareNewSettings(unit, old, after);
+        foreach (Ending ending in after.Endings)
+        {
+            if (old.HolderOf(ending.Node) is not { } ended)
+            {
+                continue;
+            }
+
+            string lease = $"{path}/{ending.Node}";
+            if (_bound.TryGetValue(lease, out BoundKeys? bound))
+            {
+                bound.AddTo(unit, IsFollowed(ending, after));
+            }
+
+            EndingNotice.AddDeletion(unit, lease, ending.Version, ending.Reason);
+            if (ending.Reason == LockEventType.Revoked && !ended.IsDelay)
+            {
+                RevocationNotice.AddNotice(unit, options.Root, ended.Token);
+            }
+
+            isProved = true;
+        }
+
+        if (old.Keeper is { } former && former != after.Keeper)
+        {
+            unit.Delete($"{path}/{former}", -1);
+            isProved = true;
+        }
+
+        if (!isProved)
+        {
+            unit.Check($"{path}/{old.Keeper ?? old.Holders[0].Node}", -1);
+        }
+
+        if (after.Keeper is { } keeper && keeper != old.Keeper)
+        {
+            unit.Create($"{path}/{keeper}", Placeholder.RecordOf(keeper, s_keeperTime, lifetime.Id).ToBytes(), CreateMode.Persistent);
+        }
+
+        foreach (Holder holder in after.Holders)
+        {
+            if (IsWritten(holder, old))
+            {
+                bool isNew = holder.Grant is { } grant && IsNewRequest(grant, old);
+                string? account = (holder.Grant?.Lease ?? holder.Record)?.Account;
+                using AtomicWrite.ChargeScope charge = unit.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
+                AddLease(unit, path, holder);
+            }
+        }
+
+        foreach (Ending ending in after.Endings)
+        {
+            if (IsFollowed(ending, after))
+            {
+                _bound.GetValueOrDefault($"{path}/{ending.Node}")?.LeaveTo(unit, $"{path}/{ending.Delay!.Node}");
+            }
+        }
+
+        foreach (Waiter waiter in Arrivals(old, after))
+        {
+            if (IsNewRequest(waiter, old))
+            {
+                unit.DeclareEmbedded(new QuotaCharge(waiter.Lease.Account, QuotaClass.Lease), waiter.Bytes);
+            }
+
+            if (waiter.Key is { } key && waiter.Lease.Primary is null)
+            {
+                // If the record exists, the request was already granted and would wait behind its own lease.
+                key.AddAbsenceCheck(unit, options.Root);
+            }
+        }
+
+        foreach (Waiter waiter in CalledBy(old, after))
+        {
+            if (localWaiters.Find(waiter.Node) is null)
+            {
+                AddNotice(unit, waiter, isGranted: waiter.IsCalled);
+            }
+        }
+    }
+
+    internal override void OnCommitted(string path, LeaseQueue? before, LeaseQueue? after, CommitResult written)
+    {
+        LeaseQueue old = before ?? LeaseQueue.Empty;
+        foreach (Ending ending in after!.Endings)
+        {
+            if (old.HolderOf(ending.Node) is { } holder)
+            {
+                string lease = $"{path}/{ending.Node}";
+                _bound.TryRemove(lease, out _);
+                TimeSpan? held = observer.Forget(lease);
+                if (!holder.IsDelay)
+                {
+                    metrics.Ended(path, ending, held);
+                }
+            }
+        }
+
+        foreach (Holder holder in after.Holders)
+        {
+            if (!IsWritten(holder, old))
+            {
+                continue;
+            }
+
+            if (holder.Rewrite is { } rewrite)
+            {
+                var held = new HeldLease(rewrite.Record, written.Zxid);
+                observer.Observe(
+                    $"{path}/{holder.Node}",
+                    rewrite.Version + 1,
+                    rewrite.Record.Lease,
+                    expiry.Value,
+                    held,
+                    rewrite.Record.Age
+                );
+                localWaiters.Find(holder.Grant!.Node)?.Grant(held, holder.Grant.SentAt);
+            }
+            else if (holder.Grant is { Lease.Primary: null } grant && localWaiters.Find(holder.Node) is { } caller)
+            {
+                caller.Grant(new HeldLease(grant.Lease, written.Zxid), grant.SentAt);
+            }
+            else if (holder.Record is { } record)
+            {
+                observer.Observe($"{path}/{holder.Node}", 0, record.Lease, expiry.Value, opensAt: record.OpensAt);
+                if (after.Waiters.Length > 0)
+                {
+                    observer.Prioritize($"{path}/{holder.Node}");
+                }
+            }
+        }
+
+        if (after.Keeper is { } keeper && keeper != old.Keeper && Placeholder.IsTimed(keeper))
+        {
+            observer.Observe($"{path}/{keeper}", 0, s_keeperTime, expiry.Value);
+            observer.Prioritize($"{path}/{keeper}");
+        }
+
+        foreach (Waiter waiter in CalledBy(old, after))
+        {
+            localWaiters.Find(waiter.Node)?.Notify(waiter.IsCalled ? WaiterNotification.Called : WaiterNotification.Dropped);
+        }
+
+        foreach (string node in after.Dropped)
+        {
+            localWaiters.Find(node)?.Notify(WaiterNotification.Dropped);
+        }
+
+        if (after.Holders.Count(one => one.Grant is not null) >= LeaseQueue.MaxGrants)
+        {
+            // This write reached the limit on grants, so more waiters may be eligible.
+            cleanups.Run(() => directory.RecoverQueueAsync(LeaseResource.NameOf(path), pipelines.NewDeadline()));
+        }
+    }
+
+    internal override void AddTurnNotice(AtomicWrite unit, string path, TimeSpan pause)
+    {
+        string notice = GrantNotices.TurnNotice(options.Root, directory.Kind, LeaseResource.NameOf(path), pause);
+        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+    }
+
+    internal override async Task ResolveConflictAsync(
+        string path,
+        AtomicWrite unit,
+        CommitResult rejection,
+        LeaseQueue? after,
+        Deadline deadline
+    )
+    {
+        // In a transaction over several queues, this one may not exist.
+        after ??= LeaseQueue.Empty;
+        string failed = unit.Operations[rejection.FailedIndex].Path;
+        string folder = LeaseResource.PathOf(failed);
+        if (folder == InstanceLiveness.PathOf(options.Root))
+        {
+            Note(_gone, LeaseResource.NameOf(failed), true);
+        }
+        else if (failed.StartsWith(IdempotentRequests.PathOf(options.Root), StringComparison.Ordinal))
+        {
+            if (rejection.Error == ErrorCode.NoNode)
+            {
+                await idempotency.EnsureShardAsync(folder, deadline);
+            }
+            else if (
+                after
+                    .Holders.Select(one => one.Grant)
+                    .OfType<Waiter>()
+                    .Concat(after.Waiters)
+                    .FirstOrDefault(one => one.Key is { } key && failed.EndsWith(key.Name, StringComparison.Ordinal)) is
+                { } twin
+            )
+            {
+                // Another instance has executed the same request. Drop the waiter, which then replays the idempotency record.
+                Note(_gone, twin.Node, true);
+                localWaiters.Find(twin.Node)?.Notify(WaiterNotification.Dropped);
+            }
+        }
+        else if (
+            rejection.Error == ErrorCode.NoNode
+            && (folder == GrantNotices.FolderOf(options.Root) || folder == RevocationNotice.FolderOf(options.Root))
+        )
+        {
+            await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
+        }
+        else if (
+            after.Endings.FirstOrDefault(one => one.Version >= 0 && one.Node == LeaseResource.NameOf(failed)) is { } ending
+            && rejection.Error == ErrorCode.BadVersion
+        )
+        {
+            ending.IsRejected = true;
+        }
+        else if (
+            after.HolderOf(LeaseResource.NameOf(failed)) is { Rewrite: not null, Grant: { } grant }
+            && rejection.Error == ErrorCode.BadVersion
+        )
+        {
+            await (localWaiters.Find(grant.Node)?.Request.Conversion?.ReloadAsync(deadline) ?? Task.CompletedTask);
+        }
+        else if (rejection.Error == ErrorCode.NoNode && folder == path)
+        {
+            await store.ReadAsync((client, token) => directory.RecreateMissingChildrenAsync(client, path, token), deadline);
+        }
+        else
+        {
+            // The lease has bound keys that the write did not include, or one of them has changed since it was read.
+            foreach (Ending one in after.Endings)
+            {
+                string lease = $"{path}/{one.Node}";
+                Note(_bound, lease, await boundKeys.ReadAsync([lease], deadline));
+            }
+        }
+    }
+
+    /// <summary>The waiters that join the queue with this write.</summary>
+    private static IEnumerable<Waiter> Arrivals(LeaseQueue before, LeaseQueue after) =>
+        after.Waiters.Length == 0 ? [] : after.Waiters.ExceptBy(before.Waiters.Select(one => one.Node), one => one.Node);
+
+    /// <summary>False for a request that the quotas have already admitted: a waiter, the retry of a waiter, or a conversion.</summary>
+    private static bool IsNewRequest(Waiter request, LeaseQueue before) =>
+        request.Converts is null && !Array.Exists(before.Waiters, waiter => waiter.Node == request.Node || waiter.HasSameKeyAs(request));
+
+    /// <summary>Subjects a semaphore's new settings, or a leader's new value, to the quotas.</summary>
+    private static void DeclareNewSettings(AtomicWrite unit, LeaseQueue before, LeaseQueue after)
+    {
+        if (after.Limit is { IsSet: true, SetBy: 0 } limit)
+        {
+            int previousBytes = before.Limit is { IsSet: true } previous ? previous.Bytes : 0;
+            unit.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), limit.Bytes, previousBytes);
+        }
+
+        // A new leader's first value was admitted with its campaign.
+        if (after.Value is { } value && !ReferenceEquals(value, before.Value) && !Array.Exists(after.Holders, one => one.Grant is not null))
+        {
+            unit.DeclareEmbedded(new QuotaCharge(unit.Account, QuotaClass.Lease), value.Length, before.Value?.Length ?? 0);
+        }
+    }
+
+    /// <summary>Whether this write creates or rewrites the holder's znode.</summary>
+    private static bool IsWritten(Holder holder, LeaseQueue before) => holder.Rewrite is not null || before.HolderOf(holder.Node) is null;
+
+    /// <summary>
+    /// Whether an expired or revoked lease is followed by a lock delay, which takes over its native contenders. A force-release in the same
+    /// write may already have ended that delay.
+    /// </summary>
+    private static bool IsFollowed(Ending ending, LeaseQueue after) =>
+        ending is { Reason: not null, Delay: { } delay } && after.HolderOf(delay.Node) is not null;
+
+    private static void Note<T>(ConcurrentDictionary<string, T> notes, string name, T note)
+    {
+        if (notes.Count >= MaxNotes)
+        {
+            notes.Clear();
+        }
+
+        notes[name] = note;
+    }
+
+    private void AddLease(AtomicWrite unit, string path, Holder holder)
+    {
+        string lease = $"{path}/{holder.Node}";
+        if (holder.Grant is not { } grant)
+        {
+            unit.Create(lease, holder.Record!.ToBytes(), CreateMode.Persistent);
+            return;
+        }
+
+        if (holder.Rewrite is { } rewrite)
+        {
+            unit.SetData(lease, rewrite.Record.ToBytes(), rewrite.Version);
+            grant.Key?.AddTo(
+                unit,
+                options.Root,
+                LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), rewrite.Record.TtlMs)
+            );
+            return;
+        }
+
+        unit.Create(lease, grant.Lease.ToBytes(), CreateMode.Persistent);
+        if (grant.Lease.Primary is null)
+        {
+            grant.Key?.AddTo(unit, options.Root, LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), grant.Lease.TtlMs));
+        }
+
+        if (localWaiters.Find(holder.Node) is null)
+        {
+            AddNotice(unit, grant, isGranted: true);
+        }
+    }
+
+    /// <summary>
+    /// Notifies the instance of a remote waiter. A grant also checks that this instance is alive, so that no lease goes to a dead one.
+    /// </summary>
+    private void AddNotice(AtomicWrite unit, Waiter waiter, bool isGranted)
+    {
+        string notice = $"{GrantNotices.FolderOf(options.Root)}/{waiter.Node}";
+        if (isGranted)
+        {
+            unit.Check($"{InstanceLiveness.PathOf(options.Root)}/{waiter.Place}", -1);
+        }
+
+        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+    }
+
+    /// <summary>The waiters that this write calls or drops, and that must therefore be notified.</summary>
+    private Waiter[] CalledBy(LeaseQueue before, LeaseQueue after) =>
+        before.Waiters.Length == 0 && !after.Waiters.Any(one => one.IsCalled) ? [] : CompareWaiters(before, after);
+
+    private Waiter[] CompareWaiters(LeaseQueue before, LeaseQueue after)
+    {
+        var former = before.Waiters.ToDictionary(one => one.Node);
+        return
+        [
+            .. after.Waiters.Where(one => one.IsCalled && former.GetValueOrDefault(one.Node) is not { IsCalled: true }),
+            .. former
+                .Values.ExceptBy(after.Waiters.Select(one => one.Node), one => one.Node)
+                .Where(one =>
+                    after.Holders.All(holder => holder.Node != one.Node && holder.Grant?.Node != one.Node) && !_gone.ContainsKey(one.Place)
+                )
+                .Select(one => one with { IsCalled = false }),
+        ];
+    }
+}
+
+/// <summary>The placeholder child of a queue that has no holder. It takes the role of a lease's znode in the ABA check.</summary>
+/// <remarks>
+/// If the queue has waiters, the placeholder has a short TTL. Its expiry makes an instance examine the queue, which would otherwise be
+/// stuck if the instance of a called waiter died.
+/// </remarks>
+internal static class Placeholder
+{
+    private const string Timed = "waiting-";
+    private const string Untimed = "kept-";
+    private const int Digits = 16;
+
+    internal static string New(bool isTimed) => (isTimed ? Timed : Untimed) + RandomSource.Hex(Digits);
+
+    internal static bool IsTimed(string node) => node.StartsWith(Timed, StringComparison.Ordinal);
+
+    internal static LeaseRecord RecordOf(string node, TimeSpan time, string instance) =>
+        new()
+        {
+            Owner = "",
+            TtlMs = IsTimed(node) ? (long)time.TotalMilliseconds : 0,
+            Instance = instance,
+        };
+}

@@ -1,0 +1,70 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+
+namespace LockService.Recipes.Leases.Persistence;
+
+/// <summary>
+/// Keeps the queue positions of requests with an idempotency key while their instance restarts, so that a retry at another instance can
+/// take them over. Thread-safe.
+/// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>The instance that shuts down pauses its waiters and detaches them from its session. They block no other waiter.</item>
+/// <item>Another instance finds them when it checks for dead waiters, and removes them after <see cref="RetryWindow"/>.</item>
+/// </list>
+/// </remarks>
+internal sealed class ParkedWaiters(
+    LeaseStore leaseStore,
+    CommitPipelines pipelines,
+    BackgroundCleanups cleanups,
+    InstanceLifetime lifetime,
+    TimeProvider clock
+)
+{
+    /// <summary>The <see cref="Waiter.Place"/> of a parked waiter. No instance has this id.</summary>
+    internal const string ParkedPlace = "parked";
+
+    /// <summary>How long the queue position of a disconnected client is kept for a retry with the same idempotency key.</summary>
+    internal static readonly TimeSpan RetryWindow = TimeSpan.FromSeconds(10);
+
+    /// <summary>The parked waiters whose removal this instance has scheduled.</summary>
+    private readonly ConcurrentDictionary<string, bool> _timed = new();
+
+    internal static LeaseQueue Park(LeaseQueue queue, string node) =>
+        queue.Pause(node, isPaused: true).Update(node, one => one with { Place = ParkedPlace });
+
+    /// <summary>Schedules the removal of the parked waiters in a queue.</summary>
+    internal void Observe(LeaseResource resource, LeaseQueue queue)
+    {
+        foreach (Waiter waiter in queue.Waiters.Where(one => one.Place == ParkedPlace && _timed.TryAdd(one.Node, true)))
+        {
+            cleanups.Run(() => ExpireAsync(resource, waiter), onAbandoned: () => _timed.TryRemove(waiter.Node, out _));
+        }
+    }
+
+    private async Task ExpireAsync(LeaseResource resource, Waiter waiter)
+    {
+        await Task.Delay(RetryWindow, clock, lifetime.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (lifetime.Draining.IsCancellationRequested)
+        {
+            return;
+        }
+
+        // Leave all queues atomically. A retry that inherited only some positions could be ahead of another multi-lock request in one queue
+        // and behind it in the next, which is a deadlock.
+        Waiter? first = waiter.Lease.Primary is not { } primary
+            ? waiter
+            : (await leaseStore.Of(resource.Kind).ReadAsync(primary, CancellationToken.None)).Waiters.FirstOrDefault(one =>
+                one.Node == waiter.Node
+            );
+        await leaseStore.ChangeAsync(
+            first?.Lease.Locks is { } locks ? [.. locks.Select(one => resource.Sibling(one.Name))] : [resource],
+            queues => Array.ConvertAll(queues, queue => queue.Leave(waiter.Node)),
+            pipelines.NewDeadline()
+        );
+        _timed.TryRemove(waiter.Node, out _);
+    }
+}

@@ -1,0 +1,222 @@
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Reading;
+
+/// <summary>
+/// Turns the watch events of one resource into <see cref="LockEvent"/>s, which <paramref name="translate"/> maps to the recipe's own
+/// events, or to null to skip one. The base class calls its methods one at a time.
+/// </summary>
+/// <remarks>
+/// A deleted lease counts as released unless an <see cref="EndingNotice"/> preceded the deletion. If a lease is deleted before it could be
+/// read, its owner is unknown, so subscribers get a resync event instead.
+/// </remarks>
+internal sealed class LeaseFeed<TEvent>(
+    LeaseStore leaseStore,
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    CoordinationOptions options,
+    TimeProvider clock,
+    LeaseResource resource,
+    Func<LockEvent, TEvent?> translate
+) : Feed<TEvent>(resource.Path)
+    where TEvent : CoordinationEvent
+{
+    private readonly Dictionary<string, KnownLease> _known = [];
+    private readonly Dictionary<string, LockEventType> _reasons = [];
+    private HashSet<string> _waiting = [];
+    private LeaseQueue _queue = LeaseQueue.Empty;
+    private Deadline _nextPrioritization;
+
+    protected override TEvent Resync => translate(new LockEvent(LockEventType.Resync, resource.Name))!;
+
+    protected override bool IsWanted(string name) => name.Length == 0 || Lease.IsNode(name);
+
+    protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes)
+    {
+        _known.Clear();
+        _reasons.Clear();
+        _queue = QueueIn(nodes.GetValueOrDefault(""));
+        _waiting = [.. _queue.Waiters.Select(one => one.Node)];
+        foreach ((string name, NodeData node) in nodes)
+        {
+            if (Lease.IsNode(name) && LeaseRecord.Parse(node.Data) is { } record)
+            {
+                _known.Add(name, Track(name, node, record));
+            }
+        }
+    }
+
+    protected override void Apply(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
+    {
+        NodeData? node = nodes.GetValueOrDefault(name);
+        if (name.Length == 0)
+        {
+            ApplyQueue(QueueIn(node));
+        }
+        else if (EndingNotice.Parse(name) is (var ended, var reason))
+        {
+            _ = type == WatchEventType.NodeCreated && Lease.IsNode(ended) && _reasons.TryAdd(ended, reason);
+        }
+        else if (Lease.IsNode(name))
+        {
+            switch (type)
+            {
+                case WatchEventType.NodeCreated when node is null:
+                    Log.Append(translate(new LockEvent(LockEventType.Resync, resource.Name) { Lease = name })!);
+                    break;
+                case WatchEventType.NodeCreated when !_known.ContainsKey(name) && LeaseRecord.Parse(node.Data) is { } record:
+                    KnownLease granted = Track(name, node, record);
+                    _known.Add(name, granted);
+                    // The queue may have been read after the new leader had already proclaimed another value. Report both in order.
+                    (string? latest, granted.Value) = (granted.Value, record.Value);
+                    Publish(LockEventType.Acquired, granted);
+                    Announce(granted, latest);
+                    break;
+                case WatchEventType.NodeDataChanged
+                    when node is not null
+                        && _known.TryGetValue(name, out KnownLease? known)
+                        && node.Stat.Version > known.Version
+                        && LeaseRecord.Parse(node.Data) is { } renewed:
+                    _known[name] = Track(name, node, renewed);
+                    Publish(LockEventType.Renewed, _known[name]);
+                    break;
+                case WatchEventType.NodeDeleted when node is null && _known.Remove(name, out KnownLease? gone):
+                    Publish(_reasons.Remove(name, out LockEventType how) ? how : LockEventType.Released, gone);
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Publishes the expiring-soon events that are due, and returns the time until the next one.</summary>
+    protected override TimeSpan? EmitDueEvents()
+    {
+        // Subscribers wait for the end of these leases. This method runs at least every 5 s.
+        if (_nextPrioritization.HasPassed(clock))
+        {
+            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
+            foreach (string lease in _known.Keys)
+            {
+                observer.Prioritize(resource.Child(lease));
+            }
+        }
+
+        foreach ((KnownLease known, TimeSpan left) in PendingWarnings().ToArray())
+        {
+            if (left <= TimeSpan.Zero)
+            {
+                known.IsWarned = true;
+                Publish(LockEventType.ExpiringSoon, known);
+            }
+        }
+
+        return PendingWarnings().Select(one => (TimeSpan?)(one.Left > TimeSpan.Zero ? one.Left : TimeSpan.Zero)).Min();
+    }
+
+    /// <summary>Publishes events for new waiters and for a leader's new value.</summary>
+    private void ApplyQueue(LeaseQueue queue)
+    {
+        foreach (Waiter waiter in queue.Waiters.Where(one => !_waiting.Contains(one.Node)))
+        {
+            Publish(LockEventType.Queued, new KnownLease(waiter.Node, waiter.Lease));
+        }
+
+        _waiting = [.. queue.Waiters.Select(one => one.Node)];
+        if (queue.Holders is [{ } holder] && _known.TryGetValue(holder.Node, out KnownLease? known))
+        {
+            Announce(known, queue.Value);
+        }
+
+        _queue = queue;
+    }
+
+    private void Announce(KnownLease holder, string? value)
+    {
+        if (value is not null && value != holder.Value)
+        {
+            holder.Value = value;
+            Publish(LockEventType.Announced, holder);
+        }
+    }
+
+    /// <summary>A group's znode does not contain a queue.</summary>
+    private LeaseQueue QueueIn(NodeData? node) =>
+        resource.Kind == LeaseKind.Group ? LeaseQueue.Empty : leaseStore.Of(resource.Kind).Parse(node);
+
+    private KnownLease Track(string name, NodeData node, LeaseRecord record)
+    {
+        if (record.TtlMs > 0)
+        {
+            observer.Observe(resource.Child(name), node.Stat.Version, record.Lease, expiry, writtenAtMs: node.Stat.ModifiedAt);
+            observer.Prioritize(resource.Child(name));
+        }
+
+        return new KnownLease(name, record)
+        {
+            Token = record.IsConverted ? _queue.HolderOf(name)?.Token : node.Stat.CreatedZxid,
+            Version = node.Stat.Version,
+            Value = (_known.GetValueOrDefault(name)?.Value ?? _queue.Value) ?? record.Value,
+            IsWarned = record.TtlMs == 0,
+        };
+    }
+
+    private void Publish(LockEventType type, KnownLease known)
+    {
+        var next = new LockEvent(type, resource.Name)
+        {
+            Owner = known.Record.Owner,
+            Mode = known.Record.Permits > 0 ? null : known.Record.Mode,
+            Permits = known.Record.Permits,
+            PoolMembers = known.Record.PoolMembers,
+            FencingToken = known.Token,
+            Remaining = type is LockEventType.Acquired or LockEventType.Renewed or LockEventType.ExpiringSoon ? Remaining(known) : null,
+            Lease = known.Node,
+            Value = known.Value,
+        };
+        if (translate(next) is { } told)
+        {
+            Log.Append(told);
+        }
+    }
+
+    private IEnumerable<(KnownLease Lease, TimeSpan Left)> PendingWarnings() =>
+        _known
+            .Values.Where(known => !known.IsWarned)
+            .Select(known => (known, Remaining(known) - (known.Record.Lease * options.ExpiringSoonPercent / 100)));
+
+    private TimeSpan Remaining(KnownLease known) => observer.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
+
+    private sealed class KnownLease(string node, LeaseRecord record)
+    {
+        internal string Node => node;
+
+        internal LeaseRecord Record => record;
+
+        internal long? Token { get; init; }
+
+        internal int Version { get; init; }
+
+        /// <summary>The leader's latest value.</summary>
+        internal string? Value { get; set; }
+
+        /// <summary>Whether the expiring-soon event for this version of the lease has been published, or is not needed.</summary>
+        internal bool IsWarned { get; set; }
+    }
+}
+
+/// <summary>Creates the <see cref="LeaseFeed{TEvent}"/> for each resource with subscribers.</summary>
+internal sealed class LeaseFeedFactory(
+    LeaseStore leaseStore,
+    LeaseObserver observer,
+    IExpiryHandler expiry,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    internal LeaseFeed<TEvent> Create<TEvent>(LeaseResource resource, Func<LockEvent, TEvent?> translate)
+        where TEvent : CoordinationEvent => new(leaseStore, observer, expiry, options, clock, resource, translate);
+}

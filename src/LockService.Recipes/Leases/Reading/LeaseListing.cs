@@ -1,0 +1,47 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Leases.Reading;
+
+/// <summary>Lists resources with their holders. It reads the queues of a page, and then all their leases in one batch.</summary>
+internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReader, LeaseKind kind, bool withWaiters = false)
+{
+    /// <summary>Bounds the pages that are scanned to fill one response, since resources that only have waiters are not listed.</summary>
+    private const int MaxPages = 20;
+
+    /// <summary>Lists held resources, blocked locks and configured semaphores, ordered by name.</summary>
+    internal async Task<Page<LockState>> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        var held = new List<LockState>();
+        var unreadable = new List<UnreadableResource>();
+        string? next = after;
+        for (int i = 0; i < MaxPages && next is not null && held.Count < limit; i++)
+        {
+            Page<(string Name, DocumentNode<LeaseQueue?> Document)> page = await leaseStore
+                .Of(kind)
+                .Queues.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellationToken);
+            held.AddRange(
+                await leaseReader.DescribeAsync(
+                    [
+                        .. page
+                            .Items.Where(one => IsListed(one.Document.Content))
+                            .Select(one => (leaseStore.Of(kind)[one.Name], one.Document.Content!)),
+                    ],
+                    withWaiters,
+                    cancellationToken
+                )
+            );
+            unreadable.AddRange(page.Unreadable);
+            next = page.Next;
+        }
+
+        return new Page<LockState>(held, next) { Unreadable = unreadable };
+    }
+
+    /// <summary>A lock in its lock delay or minimum hold has no holder, but it cannot be acquired and counts against the quotas.</summary>
+    private bool IsListed(LeaseQueue? queue) =>
+        queue is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] }
+        || (kind == LeaseKind.Lock && queue is { Holders.Length: > 0 });
+}

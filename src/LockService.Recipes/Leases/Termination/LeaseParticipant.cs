@@ -1,0 +1,132 @@
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Termination;
+
+/// <summary>A lease in a multi-resource transaction, which either requires that the lease is held or releases it.</summary>
+internal sealed class LeaseParticipant(
+    LeaseStore leaseStore,
+    LeaseTerminator terminator,
+    LeaseObserver observer,
+    BoundKeysReader boundKeysReader,
+    LeaseMetrics metrics,
+    Lease lease,
+    IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues
+) : TransactionParticipant(lease.Path)
+{
+    /// <summary>Limits the keys that are bound to one lease, because the transaction that ends the lease must delete them all.</summary>
+    private const int MaxBoundKeys = 100;
+
+    private LeaseRecord? _record;
+    private BoundKeys? _bound;
+    private bool _isAsked;
+    private bool _isReleased;
+    private int _boundKeys;
+
+    internal override IReadOnlyList<string> Nodes => [lease.Path];
+
+    /// <summary>An ended lease needs no check in the transaction, because a lease never comes back.</summary>
+    internal override bool IsUsed => _isAsked && _record is not null;
+
+    /// <summary>Returns whether the lease is held, and makes the transaction conditional on that.</summary>
+    internal bool IsHeld()
+    {
+        _isAsked = true;
+        return _record is not null && !_isReleased;
+    }
+
+    /// <summary>Counts a configuration key whose next version will be bound to this lease.</summary>
+    /// <returns>The lease's path, or null if the lease has ended.</returns>
+    /// <exception cref="TooManyBoundKeysException">The lease already has 100 bound keys.</exception>
+    internal string? Bind(ConfigParticipant key) =>
+        !IsHeld() ? null
+        : key.Read().Content?.Newest.BoundTo != lease.Path && ++_boundKeys > MaxBoundKeys
+            ? throw new TooManyBoundKeysException(MaxBoundKeys)
+        : lease.Path;
+
+    /// <summary>Releases the lease, and grants the next waiters in the same transaction.</summary>
+    /// <returns>False if the lease has already ended.</returns>
+    internal bool TryRelease()
+    {
+        if (!IsHeld())
+        {
+            return false;
+        }
+
+        _isReleased = true;
+        if (queues.Count > 0)
+        {
+            leaseStore.Of(lease.Resource.Kind).SetBoundKeys(lease.Path, _bound);
+        }
+
+        for (int i = 0; i < queues.Count; i++)
+        {
+            var ending = new Ending(lease.Node) { IsSecondary = i > 0 };
+            queues[i]
+                .Apply(present =>
+                {
+                    LeaseQueue queue = present.Content ?? LeaseQueue.Empty;
+                    return new(true, queue.End(terminator.WithMinHold(queue, ending)).Advance(), true);
+                });
+        }
+
+        return true;
+    }
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        // A secondary znode of a multi-lock lease is not a lease of its own.
+        _record = nodes is [{ } node] && LeaseRecord.Parse(node.Data) is { Primary: null } record ? record : null;
+        _isAsked = _isReleased = false;
+        _boundKeys = nodes[0]?.Stat.ChildCount ?? 0;
+        _bound = _boundKeys > 0 ? await boundKeysReader.ReadAsync([lease.Path], deadline) : null;
+    }
+
+    /// <summary>Excludes a bound key from the release, because its own participant changes the key and its binding.</summary>
+    internal void Leave(ConfigParticipant key) => _bound?.Leave(key.Resource);
+
+    internal override void AddTo(AtomicWrite unit)
+    {
+        if (!_isReleased)
+        {
+            unit.Check(lease.Path, -1);
+        }
+        else if (queues.Count == 0)
+        {
+            // A group member has no queue, so its znodes are deleted directly.
+            _bound?.AddTo(unit);
+            foreach (string path in _record!.NodesOf(lease.Path))
+            {
+                unit.Delete(path, -1);
+            }
+        }
+    }
+
+    internal override void OnCommitted(CommitResult written)
+    {
+        if (_isReleased && queues.Count == 0)
+        {
+            metrics.Ended(lease.Resource.Path, new Ending(lease.Node), observer.Forget(lease.Path));
+        }
+    }
+}
+
+/// <summary>Creates the <see cref="LeaseParticipant"/> for each lease in a transaction.</summary>
+internal sealed class LeaseParticipantFactory(
+    LeaseStore leaseStore,
+    LeaseTerminator terminator,
+    LeaseObserver observer,
+    BoundKeysReader boundKeysReader,
+    LeaseMetrics metrics
+)
+{
+    internal LeaseParticipant Create(Lease lease, IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues) =>
+        new(leaseStore, terminator, observer, boundKeysReader, metrics, lease, queues);
+}

@@ -1,0 +1,144 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Termination;
+
+/// <summary>Ends leases, whether they are released, expire or are revoked, and applies lock delays and minimum hold times.</summary>
+internal sealed class LeaseTerminator(
+    LeaseStore leaseStore,
+    MemberLeaseTerminator members,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    SharedClock sharedClock,
+    InstanceLifetime lifetime,
+    TimeProvider clock
+)
+{
+    /// <summary>Ends a lease on all its resources, and grants the next waiters in the same transaction.</summary>
+    /// <param name="lease">The lease.</param>
+    /// <param name="record">The content of its znode.</param>
+    /// <param name="ending">The reason and the expected version. Its <see cref="Ending.Node"/> is ignored.</param>
+    /// <param name="deadline">The deadline for the commit.</param>
+    /// <param name="outcome">The idempotency record to create, or null.</param>
+    /// <param name="prefer">Names a successor before the next lease is granted, or null.</param>
+    /// <returns>False if the lease has already ended, or was renewed and so has another version.</returns>
+    internal async Task<bool> EndAsync(
+        Lease lease,
+        LeaseRecord record,
+        Ending ending,
+        Deadline deadline,
+        IdempotencyRecord? outcome = null,
+        Func<LeaseQueue, LeaseQueue>? prefer = null
+    )
+    {
+        if (lease.Resource.Kind == LeaseKind.Group)
+        {
+            return await members.EndAsync(lease, record, ending, outcome, deadline);
+        }
+
+        LeaseResource[] resources = record.Locks is { } locks
+            ? [.. locks.Select(one => lease.Resource.Sibling(one.Name))]
+            : [lease.Resource];
+        bool hasEnded = false;
+        bool hasDelay = ending.Reason is not null && record.DelayMs > 0;
+        Ending[] endings = Array.ConvertAll(resources, one =>
+            ending with
+            {
+                Node = lease.Node,
+                Version = one == resources[0] ? ending.Version : -1,
+                IsSecondary = one != resources[0],
+                Delay = hasDelay ? DelayAfter(record) : null,
+            }
+        );
+        await leaseStore.ChangeAsync(
+            resources,
+            queues =>
+            {
+                hasEnded = !endings[0].IsRejected && queues[0].HolderOf(lease.Node) is not null;
+                return hasEnded
+                    ?
+                    [
+                        .. queues
+                            .Select((queue, i) => queue.End(WithMinHold(queue, endings[i])))
+                            .Select(queue => (prefer is null ? queue : prefer(queue)).Advance()),
+                    ]
+                    : queues;
+            },
+            deadline,
+            outcome
+        );
+        return hasEnded;
+    }
+
+    /// <summary>Builds the lock delay that follows an expired or revoked lease.</summary>
+    internal Holder DelayAfter(LeaseRecord ended) => NewDelay(ended.Owner, ended.Account, ended.DelayMs);
+
+    /// <summary>If a holder releases before its minimum hold time, adds a delay for the remaining time to the ending.</summary>
+    internal Ending WithMinHold(LeaseQueue queue, Ending ending)
+    {
+        if (ending is not { Reason: null, Reopens: false } || queue.HolderOf(ending.Node) is not { MinHoldMs: > 0 } holder)
+        {
+            return ending;
+        }
+
+        // Without a synchronized shared clock the hold counts from now, so the lock becomes available late but never early.
+        long age = holder.HeldFrom > 0 ? Math.Max(0, sharedClock.Now - holder.HeldFrom) : 0;
+        long opensAt =
+            holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs
+            : sharedClock.IsKnown ? sharedClock.Latest + holder.MinHoldMs
+            : 0;
+        return age < holder.MinHoldMs
+            ? ending with
+            {
+                Delay = NewDelay(holder.Owner, holder.Account, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs },
+            }
+            : ending;
+    }
+
+    /// <summary>
+    /// Cleans up after lease znodes that were deleted directly in ZooKeeper, including the primary znodes of multi-lock leases.
+    /// </summary>
+    internal async Task RepairAsync(LeaseResource resource)
+    {
+        LeaseDirectory directory = leaseStore.Of(resource.Kind);
+        Deadline deadline = pipelines.NewDeadline();
+        await store.ReadAsync((client, token) => directory.RecreateMissingChildrenAsync(client, resource.Path, token), deadline);
+        foreach (Holder holder in (await directory.ReadAsync(resource.Name, CancellationToken.None)).Holders)
+        {
+            NodeData?[] nodes = await ReadNodeAsync(resource.Child(holder.Node));
+            if (
+                nodes[0] is { } node
+                && LeaseRecord.Parse(node.Data) is { Primary: { } primary } record
+                && (await ReadNodeAsync(resource.Sibling(primary).Child(holder.Node)))[0] is null
+            )
+            {
+                await EndAsync(new Lease(resource, holder.Node), record, new Ending(holder.Node, LockEventType.Expired), deadline);
+            }
+        }
+
+        Task<NodeData?[]> ReadNodeAsync(string path) =>
+            store.ReadAsync((client, token) => reads.GetDataAsync(client, [path], latest: true, token), deadline);
+    }
+
+    private Holder NewDelay(string owner, string? account, long ms, long opensAt = 0) =>
+        new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
+        {
+            IsDelay = true,
+            Record = new LeaseRecord
+            {
+                Owner = owner,
+                Account = account,
+                TtlMs = ms,
+                OpensAt = opensAt,
+                Since = clock.GetUtcNow(),
+                Instance = lifetime.Id,
+            },
+        };
+}

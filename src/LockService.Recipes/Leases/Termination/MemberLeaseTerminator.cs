@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Termination;
+
+/// <summary>
+/// Ends a group member's lease by deleting the lease's znode, the znode that reserves the member's name, and any bound keys.
+/// </summary>
+internal sealed class MemberLeaseTerminator(
+    LeaseObserver observer,
+    BoundKeysReader boundKeys,
+    LeaseMetrics metrics,
+    StoreReader store,
+    CommitPipelines pipelines,
+    BackgroundCleanups cleanups,
+    InstanceLifetime lifetime,
+    TimeProvider clock
+)
+{
+    /// <summary>How long an empty group is kept, so that a group in active use is not deleted and re-created for every member.</summary>
+    private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<string, bool> _scheduledGroups = new();
+
+    /// <returns>False if nothing was changed, because the lease has already ended or has another version.</returns>
+    internal async Task<bool> EndAsync(Lease lease, LeaseRecord record, Ending ending, IdempotencyRecord? outcome, Deadline deadline)
+    {
+        IReadOnlyList<string> nodes = record.NodesOf(lease.Path);
+        BoundKeys? bound = null;
+        while (true)
+        {
+            var unit = new AtomicWrite(lease.Resource.Path);
+            bound?.AddTo(unit);
+            int before = unit.Operations.Count;
+            for (int i = 0; i < nodes.Count; i++)
+            {
+                EndingNotice.AddDeletion(unit, nodes[i], i == 0 ? ending.Version : -1, ending.Reason);
+            }
+
+            outcome?.AddTo(unit, "true"u8);
+            CommitResult result = await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+            if (result.Committed)
+            {
+                metrics.Ended(lease.Resource.Path, ending, observer.Forget(lease.Path));
+                ScheduleGroupDeletion(lease.Resource.Path);
+                return true;
+            }
+
+            bool isLease = result.FailedIndex >= before && unit.Operations[result.FailedIndex].Path == lease.Path;
+            if (result.Part is not null || (isLease && result.Error is ErrorCode.NoNode or ErrorCode.BadVersion))
+            {
+                if (result.Error == ErrorCode.NoNode)
+                {
+                    observer.Forget(lease.Path);
+                }
+
+                return false;
+            }
+
+            if (result.Error == ErrorCode.NoNode && result.FailedIndex >= before && nodes.Count > 1)
+            {
+                // The member's name znode was deleted directly in ZooKeeper. End the lease without it.
+                nodes = [lease.Path];
+            }
+            else if (result.Error == ErrorCode.NotEmpty || result.FailedIndex < before)
+            {
+                // The lease has bound keys that the write did not include, or one of them has changed since it was read.
+                bound = await boundKeys.ReadAsync([lease.Path], deadline);
+            }
+            else
+            {
+                throw new StoreUnavailableException($"ZooKeeper rejected the deletion of the lease: {result.Error}.");
+            }
+        }
+    }
+
+    /// <summary>
+    /// Deletes the group's znode later if it is still empty. ZooKeeper also deletes empty container znodes, but only a few per minute.
+    /// </summary>
+    private void ScheduleGroupDeletion(string group)
+    {
+        if (_scheduledGroups.TryAdd(group, true))
+        {
+            cleanups.Run(async () =>
+            {
+                await Task.Delay(s_idleTime, clock, lifetime.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _scheduledGroups.TryRemove(group, out _);
+                Stat? present = await store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None);
+                if (present is { ChildCount: 0 })
+                {
+                    await pipelines.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None);
+                }
+            });
+        }
+    }
+}

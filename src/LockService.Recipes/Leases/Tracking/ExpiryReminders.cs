@@ -1,0 +1,53 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>Asks the other instances to expire a lease ahead of their backlog, because a client of this instance is waiting for it.</summary>
+/// <remarks>
+/// <para>
+/// An instance that first sees a lease late must count a full TTL from then. Only the instance that wrote the lease can expire it on time, and
+/// that instance may have a backlog and not know of the waiting client. A reminder is a znode that is created and deleted in one transaction;
+/// the <c>RemoteGrantWatcher</c> of every instance sees its name.
+/// </para>
+/// <para>
+/// A reminder is sent only if a lease is overdue by its mtime, so normal operation sends none. Using a wall clock for this is safe: a reminder
+/// changes the order in which expired leases are ended, never whether a lease has expired.
+/// </para>
+/// </remarks>
+internal sealed class ExpiryReminders(CommitPipelines lanes, StoreReader store, CoordinationOptions options)
+{
+    private const string Prefix = "overdue-";
+
+    /// <summary>Returns the path of the lease that a reminder names, or null if the znode is not a reminder.</summary>
+    internal static string? Parse(string root, string path)
+    {
+        string name = path[(path.LastIndexOf('/') + 1)..];
+        return name.StartsWith(Prefix, StringComparison.Ordinal) ? root + Uri.UnescapeDataString(name[Prefix.Length..]) : null;
+    }
+
+    /// <summary>Sends a reminder on a best-effort basis. Without it, the lease still expires in its turn.</summary>
+    internal async Task SendAsync(string leasePath)
+    {
+        string folder = GrantNotices.FolderOf(options.Root);
+        string reminder = $"{folder}/{Prefix}{Uri.EscapeDataString(leasePath[options.Root.Length..])}";
+        AtomicWrite write = new AtomicWrite(folder, account: null).Create(reminder, default, CreateMode.Persistent).Delete(reminder, -1);
+        Deadline deadline = lanes.NewDeadline();
+        try
+        {
+            CommitResult result = await lanes.CommitAsync(write, deadline, CancellationToken.None);
+            if (result.Error == ErrorCode.NoNode)
+            {
+                await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline);
+                await lanes.CommitAsync(write, deadline, CancellationToken.None);
+            }
+        }
+        catch (CoordinationException)
+        {
+            // Best effort.
+        }
+    }
+}

@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>
+/// Expires leases without synchronized clocks. When this instance has seen a lease's znode unchanged for one TTL on its own monotonic clock,
+/// it ends the lease with a write that is conditional on that version. Any number of instances may therefore track the same lease.
+/// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>Code that grants, renews or reads a lease reports it with <see cref="LeaseTable.Observe"/>.</item>
+/// <item>One TTL later the znode is read again, in a batch. A new version is a renewal through another instance and restarts the TTL.</item>
+/// <item>Otherwise the lease joins a backlog, from which a bounded number of leases at a time is ended. A renewal that commits first wins.</item>
+/// </list>
+/// <para>
+/// When a large client dies, its leases expire together and the backlog takes seconds to drain. Leases that a client is waiting for
+/// (<see cref="LeaseTable.Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay them.
+/// </para>
+/// <para>Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table.</para>
+/// </remarks>
+internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
+{
+    /// <summary>The znodes per read. With one read per tick, each schedule can check 40,000 leases a second.</summary>
+    private const int MaxBatchSize = 1_000;
+
+    /// <summary>The expiries in flight per queue. They fill about two transactions, which is all that a renewal has to wait for.</summary>
+    private const int MaxConcurrentExpiries = 100;
+
+    /// <summary>The minimum interval between timer callbacks. A lease can end this much after its TTL.</summary>
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(25);
+
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(250);
+
+    private readonly SessionKeeper _sessions;
+    private readonly StoreReader _store;
+    private readonly ExpiryReminders _reminders;
+    private readonly ILogger _logger;
+    private readonly Alarm _alarm;
+    private readonly FairWorkQueue<TrackedLease> _prioritized;
+    private readonly ConcurrentDictionary<IExpiryHandler, FairWorkQueue<TrackedLease>> _backlogs = new();
+
+    public LeaseObserver(
+        SessionKeeper sessions,
+        StoreReader store,
+        SharedClock time,
+        InstanceCount instances,
+        ExpiryReminders reminders,
+        TimeProvider clock,
+        ILogger<LeaseObserver> logger
+    )
+        : base(sessions, time, instances, clock)
+    {
+        _sessions = sessions;
+        _store = store;
+        _reminders = reminders;
+        _logger = logger;
+        _prioritized = new FairWorkQueue<TrackedLease>(MaxConcurrentExpiries, ExpireAsync);
+        _alarm = new Alarm(clock, s_tick, OnTick, LogFailure);
+    }
+
+    private bool IsConnected => _sessions.Current.Status.State == SessionState.Connected;
+
+    /// <summary>Updates a tracked lease from a read of its znode, which is null if the znode no longer exists.</summary>
+    internal void Refresh(TrackedLease lease, NodeData? node)
+    {
+        if (node is not null && TtlOf(lease, node) is { } ttl)
+        {
+            Observe(lease.Path, node.Stat.Version, ttl, lease.Handler, writtenAtMs: node.Stat.ModifiedAt);
+        }
+        else
+        {
+            Forget(lease.Path);
+        }
+    }
+
+    public ValueTask DisposeAsync() => _alarm.DisposeAsync();
+
+    protected override void WakeAt(long time) => _alarm.SetFor(time);
+
+    protected override void ExpireAheadOfBacklog(TrackedLease lease) => _prioritized.Enqueue(LeaseResource.PathOf(lease.Path), lease);
+
+    private static TimeSpan? TtlOf(TrackedLease lease, NodeData node) =>
+        node.Stat.Version == lease.Version ? lease.Ttl : lease.Handler.ReadTtl(node);
+
+    /// <returns>The time of the next tick; null if no lease is scheduled.</returns>
+    private long? OnTick(long now)
+    {
+        if (IsConnected)
+        {
+            foreach (List<TrackedLease> batch in TakeDue(now, MaxBatchSize))
+            {
+                _ = ReadAsync(batch);
+            }
+        }
+
+        return NextDue;
+    }
+
+    /// <summary>Step 2.</summary>
+    private async Task ReadAsync(List<TrackedLease> leases)
+    {
+        ReadBatchResult read;
+        try
+        {
+            var batch = new ReadBatch();
+            leases.ForEach(lease => batch.GetData(lease.Path));
+            read = await _store.ReadAsync((client, token) => client.ReadAsync(batch, token), _alarm.Stopping);
+        }
+        catch (Exception e) when (e is ZooKeeperException or CoordinationException or OperationCanceledException)
+        {
+            RetryLater(leases, e.Message);
+            return;
+        }
+
+        for (int i = 0; i < leases.Count; i++)
+        {
+            if (read.Error(i) is ErrorCode.Ok or ErrorCode.NoNode)
+            {
+                OnRead(leases[i], read.Data(i));
+            }
+            else
+            {
+                RetryLater([leases[i]], $"ZooKeeper rejected the read: {read.Error(i)}.");
+            }
+        }
+    }
+
+    private void OnRead(TrackedLease lease, NodeData? node)
+    {
+        if (node is null || TtlOf(lease, node) is not { } ttl)
+        {
+            Forget(lease.Path);
+            return;
+        }
+
+        switch (RecordRead(lease, node, ttl))
+        {
+            case ReadVerdict.ExpireFirst:
+                ExpireAheadOfBacklog(lease);
+                break;
+            case ReadVerdict.ExpireInTurn:
+                BacklogOf(lease.Handler).Enqueue(LeaseResource.PathOf(lease.Path), lease);
+                break;
+            case ReadVerdict.Remind:
+                _ = _reminders.SendAsync(lease.Path);
+                Reschedule(lease, TimeSpan.Zero);
+                break;
+            default:
+                Reschedule(lease, TimeSpan.Zero);
+                break;
+        }
+    }
+
+    private FairWorkQueue<TrackedLease> BacklogOf(IExpiryHandler handler) =>
+        _backlogs.GetOrAdd(handler, static (_, self) => new(MaxConcurrentExpiries, self.ExpireFromBacklogAsync), this);
+
+    private Task ExpireFromBacklogAsync(TrackedLease lease) => TryClaimFromBacklog(lease) ? ExpireAsync(lease) : Task.CompletedTask;
+
+    /// <summary>Step 3.</summary>
+    private async Task ExpireAsync(TrackedLease lease)
+    {
+        try
+        {
+            // During an outage the holder cannot renew, so the lease waits until the end of the outage has restarted its countdown.
+            if (IsConnected && !_alarm.Stopping.IsCancellationRequested && ConfirmExpired(lease) is { } node)
+            {
+                await lease.Handler.ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
+            }
+
+            // Unless the write has removed the lease from the table, the next read shows whether it has ended or was renewed.
+            Reschedule(lease, TimeSpan.Zero);
+        }
+        catch (Exception e)
+        {
+            // Catches bugs too: a lease that dropped out of the schedule would never expire.
+            RetryLater([lease], e is ZooKeeperException or CoordinationException or OperationCanceledException ? e.Message : e.ToString());
+        }
+    }
+
+    private void RetryLater(List<TrackedLease> leases, string reason)
+    {
+        if (!_alarm.Stopping.IsCancellationRequested)
+        {
+            LogFailure(reason);
+            leases.ForEach(lease => Reschedule(lease, s_retryDelay));
+        }
+    }
+
+    private void LogFailure(string reason) =>
+        BackgroundFailure.Log(_logger, LogLevel.Warning, "Could not expire a lease; retrying", reason);
+}

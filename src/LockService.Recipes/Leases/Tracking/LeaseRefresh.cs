@@ -1,0 +1,79 @@
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>Periodically re-reads the tracked leases, to notice what other instances have done with them.</summary>
+/// <remarks>
+/// Without this, a lease that was renewed elsewhere with a shorter TTL would expire late if that instance died, and a lease that was
+/// released elsewhere would stay in memory for its whole TTL. Each lease is read about once a minute, unless this instance has seen it
+/// recently or no other instance has committed anything.
+/// </remarks>
+internal sealed class LeaseRefresh : IAsyncDisposable
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(15);
+
+    /// <summary>With the interval added, no lease goes unread for more than a minute.</summary>
+    private static readonly TimeSpan s_unseen = TimeSpan.FromSeconds(45);
+
+    /// <summary>Large enough to amortize round trips, and small enough not to delay other responses on the connection.</summary>
+    private const int ReadAtOnce = 500;
+
+    private readonly LeaseObserver _observer;
+    private readonly StoreReader _store;
+    private readonly PeerCommitMonitor _peers;
+    private readonly TimeProvider _clock;
+    private readonly BackgroundLoop _loop = new();
+    private PeerCommitState _state;
+    private long _quietSince;
+
+    public LeaseRefresh(
+        LeaseObserver observer,
+        StoreReader store,
+        PeerCommitMonitor peers,
+        TimeProvider clock,
+        ILogger<LeaseRefresh> logger
+    )
+    {
+        _observer = observer;
+        _store = store;
+        _peers = peers;
+        _clock = clock;
+        _loop.RunEvery(
+            s_interval,
+            clock,
+            stop => RefreshAsync(s_unseen, stop),
+            reason => BackgroundFailure.Log(logger, LogLevel.Information, "Could not re-read the tracked leases", reason)
+        );
+    }
+
+    public ValueTask DisposeAsync() => _loop.DisposeAsync();
+
+    /// <summary>Reads the leases that this instance has not seen for the given time.</summary>
+    internal async Task RefreshAsync(TimeSpan unseen, CancellationToken stop)
+    {
+        if (await _peers.ReadAsync(stop) is var state && state != _state)
+        {
+            // Another instance has committed something, so every lease seen before now may be stale.
+            (_state, _quietSince) = (state, _clock.GetTimestamp());
+        }
+
+        foreach (TrackedLease[] leases in _observer.Unseen(unseen).Where(lease => lease.SeenAt < _quietSince).Chunk(ReadAtOnce))
+        {
+            var batch = new ReadBatch();
+            Array.ForEach(leases, lease => batch.GetData(lease.Path));
+            ReadBatchResult read = await _store.ReadAsync((client, token) => client.ReadAsync(batch, token), stop);
+            for (int i = 0; i < leases.Length; i++)
+            {
+                // Other errors, such as a missing permission, are handled when the lease is due.
+                if (read.Error(i) is ErrorCode.Ok or ErrorCode.NoNode)
+                {
+                    _observer.Refresh(leases[i], read.Data(i));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,595 @@
+using System.Diagnostics;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>
+/// The leases whose expiry this instance tracks: the latest znode version that it has seen of each, since when, and when to read the znode
+/// again. The table does no I/O; <see cref="LeaseObserver"/> does.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A
+/// ZooKeeper outage restarts all countdowns, because holders could not renew (<see cref="SessionKeeper.OutageEndedAt"/>).
+/// </para>
+/// <para>Threading: one lock guards the table and all of its rows.</para>
+/// </remarks>
+internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, InstanceCount instances, TimeProvider clock)
+{
+    /// <summary>How often a caller that stays interested in a lease should repeat <see cref="Prioritize"/>.</summary>
+    internal static readonly TimeSpan PriorityRefreshInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long <see cref="Prioritize"/> lasts.</summary>
+    private static readonly TimeSpan s_priorityWindow = TimeSpan.FromSeconds(15);
+
+    /// <summary>How late another instance may be in expiring a lease before it gets a reminder.</summary>
+    private static readonly TimeSpan s_reminderDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>If a lease still exists this long after a reminder, no other instance is about to expire it.</summary>
+    private static readonly TimeSpan s_reminderResponseTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>How often a minimum hold is re-examined while the shared clock is not synchronized.</summary>
+    private static readonly TimeSpan s_sharedClockPollInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly Comparer<TrackedLease> s_byDueTime = Comparer<TrackedLease>.Create(
+        (one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))
+    );
+
+    /// <summary>The rows of one schedule that <see cref="TakeDue(long, int)"/> visits, which bounds how long it holds the lock.</summary>
+    private const int MaxVisited = 10_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, TrackedLease> _byPath = [];
+    private readonly Dictionary<string, TrackedLease> _bySecondaryPath = [];
+
+    // Separate schedules keep a mass expiry from delaying prioritized leases, or leases of another type. They are sorted sets rather than
+    // heaps, so that a released lease can be removed at once.
+    private readonly SortedSet<TrackedLease> _prioritySchedule = new(s_byDueTime);
+    private readonly Dictionary<IExpiryHandler, SortedSet<TrackedLease>> _schedules = [];
+    private long _nextNumber;
+
+    /// <summary>The number of tracked leases.</summary>
+    internal int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _byPath.Count;
+            }
+        }
+    }
+
+    /// <summary>The earliest due time; null if no lease is scheduled.</summary>
+    protected long? NextDue
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _schedules.Values.Prepend(_prioritySchedule).Min(schedule => schedule.Min?.Due);
+            }
+        }
+    }
+
+    /// <summary>Starts to track a lease, or records its renewal.</summary>
+    /// <param name="path">The lease's znode.</param>
+    /// <param name="version">The version that was just read or written.</param>
+    /// <param name="ttl">The TTL stored in that version.</param>
+    /// <param name="handler">Parses and expires the lease.</param>
+    /// <param name="content">The parsed data of that version, for <see cref="Known"/>.</param>
+    /// <param name="age">A lower bound of the time since the grant.</param>
+    /// <param name="sharedBy">The secondary znodes of a multi-lock lease.</param>
+    /// <param name="opensAt">See <see cref="LeaseRecord.OpensAt"/>.</param>
+    /// <param name="writtenAtMs">The znode's mtime if the version was read; 0 if this instance has just written it.</param>
+    internal void Observe(
+        string path,
+        int version,
+        TimeSpan ttl,
+        IExpiryHandler handler,
+        object? content = null,
+        TimeSpan age = default,
+        IReadOnlyList<string>? sharedBy = null,
+        long opensAt = 0,
+        long writtenAtMs = 0
+    )
+    {
+        long now = clock.GetTimestamp();
+        long due;
+        lock (_gate)
+        {
+            if (!_byPath.TryGetValue(path, out TrackedLease? lease))
+            {
+                lease = new TrackedLease
+                {
+                    Path = path,
+                    IsDelay = Holder.IsDelayNode(path.AsSpan(path.LastIndexOf('/') + 1)),
+                    OpensAt = opensAt,
+                    Handler = handler,
+                    Number = _nextNumber++,
+                    GrantedAt = now,
+                };
+                _byPath.Add(path, lease);
+                RestartCountdown(lease, version, ttl, content, writtenAtMs);
+            }
+            else if (version > lease.Version)
+            {
+                // A stale read must not restore an older version, and a repeated read must not restart the countdown.
+                RestartCountdown(lease, version, ttl, content, writtenAtMs);
+            }
+
+            ResolveOpensAt(lease);
+            lease.SeenAt = now;
+            lease.GrantedAt = Math.Min(lease.GrantedAt, now - Ticks(age));
+            if (sharedBy is not null && lease.SharedBy.Count == 0)
+            {
+                lease.SharedBy = sharedBy;
+                foreach (string secondary in sharedBy)
+                {
+                    _bySecondaryPath[secondary] = lease;
+                }
+            }
+
+            // A renewed lease keeps its earlier due time, which makes renewals cheap. TakeDue reschedules it then.
+            if (lease.Phase == TrackingPhase.Scheduled && DueAt(lease) < lease.Due)
+            {
+                Schedule(lease, DueAt(lease));
+            }
+
+            due = lease.Phase == TrackingPhase.Scheduled ? lease.Due : long.MaxValue;
+        }
+
+        WakeAt(due);
+    }
+
+    /// <summary>
+    /// Declares that a client is waiting for a lease to end. If the lease has expired or expires within 15 s, it is ended ahead of any
+    /// backlog. Does nothing if the lease is not tracked.
+    /// </summary>
+    internal void Prioritize(string path)
+    {
+        TrackedLease? lease;
+        TrackingPhase phase;
+        long due;
+        lock (_gate)
+        {
+            lease = Find(path);
+            if (lease is null)
+            {
+                return;
+            }
+
+            lease.PriorityUntil = clock.GetTimestamp() + Ticks(s_priorityWindow);
+            phase = lease.Phase;
+            if (phase == TrackingPhase.Scheduled)
+            {
+                Schedule(lease, Math.Min(lease.Due, DueAt(lease)));
+            }
+            else if (phase == TrackingPhase.Backlogged)
+            {
+                lease.Phase = TrackingPhase.Expiring;
+            }
+
+            due = lease.Due;
+        }
+
+        if (phase == TrackingPhase.Scheduled)
+        {
+            WakeAt(due);
+        }
+        else if (phase == TrackingPhase.Backlogged)
+        {
+            ExpireAheadOfBacklog(lease);
+        }
+    }
+
+    /// <summary>Checks whether a lease's TTL has elapsed, by this instance's countdown or, probably, by that of another instance.</summary>
+    /// <returns>The znode that has the TTL, and its overdue version; null if the lease is not overdue or not tracked.</returns>
+    internal (string Path, int Version)? FindOverdue(string path)
+    {
+        lock (_gate)
+        {
+            if (Find(path) is not { } lease)
+            {
+                return null;
+            }
+
+            bool isOverdueElsewhere = lease.RemindedAt is { } remindedAt
+                ? clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
+                : NextReminder(lease) <= clock.GetTimestamp();
+            return isOverdueElsewhere || LeftOf(lease) <= TimeSpan.Zero ? (lease.Path, lease.Version) : null;
+        }
+    }
+
+    internal bool IsObserved(string path)
+    {
+        lock (_gate)
+        {
+            return Find(path) is not null;
+        }
+    }
+
+    /// <summary>The latest version seen and its cached content; null if the lease is not tracked.</summary>
+    internal (int Version, object? Content)? Known(string path)
+    {
+        lock (_gate)
+        {
+            return _byPath.TryGetValue(path, out TrackedLease? lease) ? (lease.Version, lease.Content) : null;
+        }
+    }
+
+    /// <summary>The remaining time by this instance's countdown, never negative; null if the lease is not tracked.</summary>
+    internal TimeSpan? Remaining(string path)
+    {
+        lock (_gate)
+        {
+            if (Find(path) is not { } lease)
+            {
+                return null;
+            }
+
+            TimeSpan left = LeftOf(lease);
+            return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>A lower bound of the time since the grant; null if the lease is not tracked.</summary>
+    internal TimeSpan? Age(string path)
+    {
+        lock (_gate)
+        {
+            return _byPath.TryGetValue(path, out TrackedLease? lease) ? clock.GetElapsedTime(lease.GrantedAt) : null;
+        }
+    }
+
+    /// <summary>Stops tracking a lease that has ended.</summary>
+    /// <returns>Its <see cref="Age"/>.</returns>
+    internal TimeSpan? Forget(string path)
+    {
+        lock (_gate)
+        {
+            if (!_byPath.Remove(path, out TrackedLease? lease))
+            {
+                return null;
+            }
+
+            Unschedule(lease);
+            lease.Phase = TrackingPhase.Forgotten;
+            foreach (string secondary in lease.SharedBy)
+            {
+                _bySecondaryPath.Remove(secondary);
+            }
+
+            return clock.GetElapsedTime(lease.GrantedAt);
+        }
+    }
+
+    /// <summary>A snapshot of all tracked leases, with their cached content and their <see cref="Age"/>.</summary>
+    internal IEnumerable<(string Path, object? Content, TimeSpan Age)> Present() =>
+        Snapshot().Select(lease => (lease.Path, lease.Content, clock.GetElapsedTime(lease.GrantedAt)));
+
+    /// <summary>Returns the remaining times of lock delays, and of leases whose holders seem to have stopped renewing, longest first.</summary>
+    /// <param name="handler">Selects the type of lease.</param>
+    /// <param name="elapsedFraction">The fraction of its TTL that a lease must have gone without renewal.</param>
+    /// <param name="maxCount">The maximum number of results.</param>
+    internal SavedLeaseTime[] Unrenewed(IExpiryHandler handler, double elapsedFraction, int maxCount)
+    {
+        List<SavedLeaseTime> noted = [];
+        lock (_gate)
+        {
+            // Under the lock: a renewal's version paired with the remaining time from before the renewal would end the lease early.
+            foreach (TrackedLease lease in _byPath.Values)
+            {
+                TimeSpan left = LeftOf(lease);
+                bool isUnrenewed = lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - elapsedFraction);
+                if (lease.Handler == handler && left > TimeSpan.Zero && isUnrenewed)
+                {
+                    noted.Add(new SavedLeaseTime(lease.Path, lease.Version, (long)Math.Ceiling(left.TotalMilliseconds)));
+                }
+            }
+        }
+
+        return [.. noted.OrderByDescending(one => one.LeftMs).Take(maxCount)];
+    }
+
+    /// <summary>Adopts the shorter remaining time that another instance has saved for the same version of a lease.</summary>
+    internal void Shorten(SavedLeaseTime noted)
+    {
+        long due;
+        lock (_gate)
+        {
+            if (
+                !_byPath.TryGetValue(noted.Path, out TrackedLease? lease)
+                || lease.Version != noted.Version
+                || LeftOf(lease).TotalMilliseconds <= noted.LeftMs
+            )
+            {
+                return;
+            }
+
+            lease.Left = TimeSpan.FromMilliseconds(noted.LeftMs);
+            lease.Since = clock.GetTimestamp();
+            due = DueAt(lease);
+            if (lease.Phase == TrackingPhase.Scheduled)
+            {
+                Schedule(lease, due);
+            }
+        }
+
+        WakeAt(due);
+    }
+
+    /// <summary>Returns the leases whose znodes this instance has not read or written for the given time.</summary>
+    internal TrackedLease[] Unseen(TimeSpan time)
+    {
+        long since = clock.GetTimestamp() - Ticks(time);
+        return Array.FindAll(Snapshot(), lease => lease.SeenAt < since);
+    }
+
+    /// <summary>Filters the children of <paramref name="parent"/> to the resources that have no tracked lease.</summary>
+    internal IReadOnlyCollection<string> WithoutTrackedLeases(string parent, IEnumerable<string> names)
+    {
+        string[] paths;
+        lock (_gate)
+        {
+            paths = [.. _byPath.Keys, .. _bySecondaryPath.Keys];
+        }
+
+        var untracked = names.ToHashSet();
+        HashSet<string>.AlternateLookup<ReadOnlySpan<char>> byName = untracked.GetAlternateLookup<ReadOnlySpan<char>>();
+        foreach (string path in paths)
+        {
+            int start = parent.Length + 1;
+            int end = path.LastIndexOf('/');
+            if (end > start && path.StartsWith(parent, StringComparison.Ordinal))
+            {
+                byName.Remove(path.AsSpan(start..end));
+            }
+        }
+
+        return untracked;
+    }
+
+    /// <summary>Requests a call to <see cref="TakeDue(long, int)"/> at the given time. Called outside the lock.</summary>
+    protected abstract void WakeAt(long time);
+
+    /// <summary>Ends a lease that <see cref="Prioritize"/> has claimed from the backlog. Called outside the lock.</summary>
+    protected abstract void ExpireAheadOfBacklog(TrackedLease lease);
+
+    /// <summary>Removes due leases from the schedules. The caller must eventually forget or reschedule each of them.</summary>
+    /// <returns>One batch for each schedule that had due leases, the prioritized leases first.</returns>
+    protected List<List<TrackedLease>> TakeDue(long now, int maxBatchSize)
+    {
+        List<List<TrackedLease>> batches = [];
+        lock (_gate)
+        {
+            SortedSet<TrackedLease>[] schedules = [_prioritySchedule, .. _schedules.Values];
+            foreach (SortedSet<TrackedLease> schedule in schedules)
+            {
+                List<TrackedLease> batch = TakeDue(schedule, now, maxBatchSize);
+                if (batch.Count > 0)
+                {
+                    batches.Add(batch);
+                }
+            }
+        }
+
+        return batches;
+    }
+
+    /// <summary>Records the read of a due lease, and moves the lease to its next phase if it has expired.</summary>
+    protected ReadVerdict RecordRead(TrackedLease lease, NodeData node, TimeSpan ttl)
+    {
+        lock (_gate)
+        {
+            long now = clock.GetTimestamp();
+            lease.SeenAt = now;
+            if (node.Stat.Version > lease.Version)
+            {
+                RestartCountdown(lease, node.Stat.Version, ttl, content: null, node.Stat.ModifiedAt);
+            }
+
+            // A lower version comes from a ZooKeeper server that lags behind.
+            if (lease.Phase != TrackingPhase.Reading || node.Stat.Version != lease.Version)
+            {
+                return ReadVerdict.Alive;
+            }
+
+            if (LeftOf(lease) <= TimeSpan.Zero)
+            {
+                bool isPrioritized = lease.Due <= lease.PriorityUntil;
+                lease.Expired = node;
+                lease.Phase = isPrioritized ? TrackingPhase.Expiring : TrackingPhase.Backlogged;
+                return isPrioritized ? ReadVerdict.ExpireFirst : ReadVerdict.ExpireInTurn;
+            }
+
+            if (NextReminder(lease) <= Math.Min(now, lease.PriorityUntil))
+            {
+                lease.RemindedAt = now;
+                return ReadVerdict.Remind;
+            }
+
+            return ReadVerdict.Alive;
+        }
+    }
+
+    /// <summary>Claims a lease whose turn in the backlog has come. Fails if it was prioritized or has ended in the meantime.</summary>
+    protected bool TryClaimFromBacklog(TrackedLease lease)
+    {
+        lock (_gate)
+        {
+            if (lease.Phase != TrackingPhase.Backlogged)
+            {
+                return false;
+            }
+
+            lease.Phase = TrackingPhase.Expiring;
+            return true;
+        }
+    }
+
+    /// <summary>Returns the znode as it was found expired, or null if a renewal or an outage has restarted the countdown since.</summary>
+    protected NodeData? ConfirmExpired(TrackedLease lease)
+    {
+        lock (_gate)
+        {
+            bool isExpired =
+                lease.Phase == TrackingPhase.Expiring && lease.Expired!.Stat.Version == lease.Version && LeftOf(lease) <= TimeSpan.Zero;
+            return isExpired ? lease.Expired : null;
+        }
+    }
+
+    /// <summary>Returns a lease from <see cref="TakeDue(long, int)"/> to its schedule, to be read no sooner than after the delay.</summary>
+    protected void Reschedule(TrackedLease lease, TimeSpan delay)
+    {
+        long due = clock.GetTimestamp() + Ticks(delay);
+        lock (_gate)
+        {
+            if (lease.Phase == TrackingPhase.Forgotten)
+            {
+                return;
+            }
+
+            Debug.Assert(lease.Phase is TrackingPhase.Reading or TrackingPhase.Expiring, "Only the owner of a lease reschedules it.");
+            due = Math.Max(due, DueAt(lease));
+            lease.Expired = null;
+            lease.Phase = TrackingPhase.Scheduled;
+            Schedule(lease, due);
+        }
+
+        WakeAt(due);
+    }
+
+    private List<TrackedLease> TakeDue(SortedSet<TrackedLease> schedule, long now, int maxBatchSize)
+    {
+        List<TrackedLease> batch = [];
+        for (int visited = 0; visited < MaxVisited && batch.Count < maxBatchSize; visited++)
+        {
+            if (schedule.Min is not { } lease || lease.Due > now)
+            {
+                break;
+            }
+
+            ResolveOpensAt(lease);
+            long due = DueAt(lease);
+            if (due > now)
+            {
+                Schedule(lease, due);
+                continue;
+            }
+
+            Unschedule(lease);
+            lease.Phase = TrackingPhase.Reading;
+            batch.Add(lease);
+        }
+
+        return batch;
+    }
+
+    private TrackedLease? Find(string path) => _byPath.GetValueOrDefault(path) ?? _bySecondaryPath.GetValueOrDefault(path);
+
+    private TrackedLease[] Snapshot()
+    {
+        lock (_gate)
+        {
+            return [.. _byPath.Values];
+        }
+    }
+
+    private void RestartCountdown(TrackedLease lease, int version, TimeSpan ttl, object? content, long writtenAtMs)
+    {
+        long now = clock.GetTimestamp();
+        lease.Version = version;
+        lease.Since = now;
+        lease.Ttl = ttl;
+        lease.Content = content;
+        lease.Left = null;
+        lease.RemindedAt = null;
+        lease.RemindAt = null;
+        if (writtenAtMs != 0)
+        {
+            var sinceWrite = TimeSpan.FromMilliseconds(Math.Clamp(shared.WallMs - writtenAtMs, 0, 2 * (long)ttl.TotalMilliseconds));
+            lease.RemindAt = now + Ticks(ttl - sinceWrite + s_reminderDelay);
+        }
+    }
+
+    private void Schedule(TrackedLease lease, long due)
+    {
+        Unschedule(lease);
+        lease.Due = due;
+        lease.Schedule = due <= lease.PriorityUntil ? _prioritySchedule : ScheduleOf(lease.Handler);
+        lease.Schedule.Add(lease);
+    }
+
+    private static void Unschedule(TrackedLease lease)
+    {
+        lease.Schedule?.Remove(lease);
+        lease.Schedule = null;
+    }
+
+    private SortedSet<TrackedLease> ScheduleOf(IExpiryHandler handler)
+    {
+        if (!_schedules.TryGetValue(handler, out SortedSet<TrackedLease>? schedule))
+        {
+            schedule = new SortedSet<TrackedLease>(s_byDueTime);
+            _schedules.Add(handler, schedule);
+        }
+
+        return schedule;
+    }
+
+    /// <summary>Converts the end of a minimum hold from the shared clock to the local clock, which also runs during an outage.</summary>
+    private void ResolveOpensAt(TrackedLease lease)
+    {
+        if (lease.OpensAt > 0 && shared.IsKnown)
+        {
+            lease.Left = TimeSpan.FromMilliseconds(Math.Min(LeftOf(lease).TotalMilliseconds, lease.OpensAt - shared.Now));
+            lease.Since = clock.GetTimestamp();
+            lease.OpensAt = 0;
+        }
+    }
+
+    private long DueAt(TrackedLease lease)
+    {
+        long due = CountdownStart(lease) + Ticks(CountdownLength(lease));
+        if (lease.OpensAt > 0)
+        {
+            due = Math.Min(due, clock.GetTimestamp() + Ticks(s_sharedClockPollInterval));
+        }
+
+        return NextReminder(lease) is { } reminder && reminder <= lease.PriorityUntil ? Math.Min(due, reminder) : due;
+    }
+
+    private long? NextReminder(TrackedLease lease) =>
+        lease.RemindAt is not null && lease.RemindedAt is null && instances.Others > 0 ? lease.RemindAt : null;
+
+    private TimeSpan LeftOf(TrackedLease lease) => CountdownLength(lease) - clock.GetElapsedTime(CountdownStart(lease));
+
+    /// <summary>After an outage a holder gets its full TTL again, even if the countdown had been shortened.</summary>
+    private TimeSpan CountdownLength(TrackedLease lease) =>
+        lease.Left is { } left && CountdownStart(lease) == lease.Since ? left : lease.Ttl;
+
+    /// <summary>A lock delay is never renewed, so an outage does not restart it.</summary>
+    private long CountdownStart(TrackedLease lease) => lease.IsDelay ? lease.Since : Math.Max(lease.Since, sessions.OutageEndedAt);
+
+    private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
+
+    /// <summary>What to do with a due lease whose znode has been read.</summary>
+    protected enum ReadVerdict
+    {
+        /// <summary>Reschedule it.</summary>
+        Alive,
+
+        /// <summary>Reschedule it and send a reminder: it has probably expired by another instance's countdown.</summary>
+        Remind,
+
+        /// <summary>Add it to the backlog.</summary>
+        ExpireInTurn,
+
+        /// <summary>End it ahead of the backlog.</summary>
+        ExpireFirst,
+    }
+}

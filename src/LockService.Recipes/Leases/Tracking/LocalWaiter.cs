@@ -1,0 +1,130 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>
+/// The mailbox of an acquire request that this instance serves. Other threads post what they learn about the request, and its
+/// <c>Acquisition</c> turns the notifications into events, one at a time.
+/// </summary>
+/// <remarks>Thread-safe. Posting never blocks and never runs the reader's code. Repeated notifications of one kind are merged.</remarks>
+/// <param name="request">The request.</param>
+/// <param name="arrivedAt">The timestamp of the request's arrival, which precedes any grant.</param>
+internal sealed class LocalWaiter(LeaseRequest request, long arrivedAt)
+{
+    private volatile TaskCompletionSource _changed = NewSignal();
+    private volatile bool _isDetached;
+    private GrantedLease? _lease;
+    private int _notifications;
+
+    internal LeaseRequest Request => request;
+
+    /// <summary>The lease, or null until the grant is known.</summary>
+    internal GrantedLease? Lease => Volatile.Read(ref _lease);
+
+    internal bool IsDropped => Has(WaiterNotification.Dropped);
+
+    /// <summary>Whether grants must skip this waiter, because its client may not receive the response.</summary>
+    internal bool IsPaused => _isDetached || request.Options.Liveness is { IsSuspected: true };
+
+    /// <summary>Completes on the next notification. Get the task before checking the mailbox, or a notification can be missed.</summary>
+    internal Task Changed => _changed.Task;
+
+    /// <summary>Pauses the waiter permanently, because its client has disconnected or is about to be sent to another instance.</summary>
+    internal void Detach() => _isDetached = true;
+
+    /// <summary>Posts the grant. If it is reported twice, the first report is kept, because it has the more accurate time.</summary>
+    /// <param name="held">The lease.</param>
+    /// <param name="sentAt">A timestamp that precedes the grant, or null if none is known.</param>
+    internal void Grant(HeldLease held, long? sentAt)
+    {
+        Interlocked.CompareExchange(ref _lease, new GrantedLease(held, Math.Max(sentAt ?? arrivedAt, arrivedAt)), null);
+        Signal();
+    }
+
+    /// <summary>Posts what a committed state of one of the request's queues says about it.</summary>
+    /// <param name="queue">A state that is at least as recent as the write that added the waiter.</param>
+    /// <param name="sendTimes">Dates a grant by its zxid.</param>
+    internal void NotifyFrom(LeaseQueue queue, SendTimes sendTimes)
+    {
+        if (queue.HolderOf(request.Node) is { } holder)
+        {
+            Grant(new HeldLease(request.RecordAt(0) with { PoolMembers = holder.Members }, holder.Token), sendTimes.Before(holder.Token));
+        }
+        else if (queue.WaiterOf(request.Node) is not { } waiter)
+        {
+            Notify(WaiterNotification.Dropped);
+        }
+        else if (waiter.IsCalled)
+        {
+            Notify(WaiterNotification.Called);
+        }
+    }
+
+    internal void Notify(WaiterNotification notification)
+    {
+        Interlocked.Or(ref _notifications, (int)notification);
+        Signal();
+    }
+
+    internal bool Has(WaiterNotification notification) => (Volatile.Read(ref _notifications) & (int)notification) != 0;
+
+    /// <summary>Removes a notification, and returns whether it was there.</summary>
+    internal bool TryTake(WaiterNotification notification) =>
+        (Interlocked.And(ref _notifications, ~(int)notification) & (int)notification) != 0;
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void Signal() => Interlocked.Exchange(ref _changed, NewSignal()).TrySetResult();
+}
+
+/// <summary>The notifications that a <see cref="LocalWaiter"/> holds. Each becomes the <c>WaiterEvent</c> of the same name.</summary>
+[Flags]
+internal enum WaiterNotification
+{
+    Called = 1,
+
+    /// <summary>Is never removed from the mailbox.</summary>
+    Dropped = 2,
+    LivenessChanged = 4,
+    Reconnected = 8,
+}
+
+/// <summary>A lease that has been granted but not yet delivered to its client.</summary>
+/// <param name="Held">The lease.</param>
+/// <param name="SentAt">A timestamp that precedes the grant: a safe lower bound for the start of the lease.</param>
+internal sealed record GrantedLease(HeldLease Held, long SentAt);
+
+/// <summary>The acquire requests that this instance serves, by the znode names that their leases will have. Thread-safe.</summary>
+internal sealed class LocalWaiters(CoordinationOptions options)
+{
+    private readonly ConcurrentDictionary<string, LocalWaiter> _byNode = new();
+    private readonly ConcurrentDictionary<string, LocalWaiter> _checkerByResource = new();
+
+    /// <summary>Limits the requests that wait at this instance.</summary>
+    internal WaiterLimit Limit { get; } = new(options.MaxWaiters);
+
+    internal IEnumerable<LocalWaiter> All => _byNode.Values;
+
+    internal LocalWaiter? Find(string node) => _byNode.GetValueOrDefault(node);
+
+    internal void Add(LocalWaiter waiter) => _byNode[waiter.Request.Node] = waiter;
+
+    internal void Remove(LocalWaiter waiter)
+    {
+        _byNode.TryRemove(waiter.Request.Node, out _);
+        foreach (LeaseResource resource in waiter.Request.Resources)
+        {
+            _checkerByResource.TryRemove(KeyValuePair.Create(resource.Path, waiter));
+        }
+    }
+
+    /// <summary>
+    /// Elects one waiter per resource to do the periodic checks, so that their cost does not grow with the queue. Returns whether it is
+    /// this waiter.
+    /// </summary>
+    internal bool TryBecomeChecker(LocalWaiter waiter, LeaseResource resource) =>
+        _checkerByResource.GetOrAdd(resource.Path, waiter) == waiter;
+}

@@ -1,0 +1,90 @@
+using LockService.Recipes.Leases.Model;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Tracking;
+
+/// <summary>
+/// One row of the <see cref="LeaseTable"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic clock.
+/// </summary>
+internal sealed class TrackedLease
+{
+    /// <summary>The lease's znode.</summary>
+    internal required string Path { get; init; }
+
+    internal required IExpiryHandler Handler { get; init; }
+
+    /// <summary>Breaks ties between leases with the same <see cref="Due"/> time.</summary>
+    internal required long Number { get; init; }
+
+    /// <summary>Whether the znode is a lock delay, which cannot be renewed.</summary>
+    internal bool IsDelay { get; init; }
+
+    internal TrackingPhase Phase { get; set; }
+
+    /// <summary>The schedule that contains the lease; null unless the phase is <see cref="TrackingPhase.Scheduled"/>.</summary>
+    internal SortedSet<TrackedLease>? Schedule { get; set; }
+
+    /// <summary>When the znode is read next. This is the sort key of <see cref="Schedule"/>.</summary>
+    internal long Due { get; set; } = long.MaxValue;
+
+    /// <summary>The highest version of the znode that this instance has seen.</summary>
+    internal int Version { get; set; }
+
+    /// <summary>The TTL stored in <see cref="Version"/>.</summary>
+    internal TimeSpan Ttl { get; set; }
+
+    /// <summary>The parsed data of <see cref="Version"/>, if the caller of <see cref="LeaseTable.Observe"/> supplied it.</summary>
+    internal object? Content { get; set; }
+
+    /// <summary>The start of the countdown: when this instance first saw <see cref="Version"/>, or when it set <see cref="Left"/>.</summary>
+    internal long Since { get; set; }
+
+    /// <summary>Replaces <see cref="Ttl"/> if another instance or the shared clock has shown that less time remains.</summary>
+    internal TimeSpan? Left { get; set; }
+
+    /// <summary>The value of <see cref="LeaseRecord.OpensAt"/>; 0 once it has been converted to <see cref="Left"/>.</summary>
+    internal long OpensAt { get; set; }
+
+    /// <summary>The secondary znodes of a multi-lock lease, which have no TTL of their own.</summary>
+    internal IReadOnlyList<string> SharedBy { get; set; } = [];
+
+    /// <summary>The lease was granted at this time or earlier.</summary>
+    internal long GrantedAt { get; set; }
+
+    /// <summary>When this instance last read or wrote the znode.</summary>
+    internal long SeenAt { get; set; }
+
+    /// <summary>If the lease falls due before this time, a client is waiting for its expiry and it bypasses the backlog.</summary>
+    internal long PriorityUntil { get; set; } = long.MinValue;
+
+    /// <summary>
+    /// When the instance that wrote <see cref="Version"/> should have expired the lease (see <see cref="ExpiryReminders"/>); null if that is
+    /// this instance, or is unknown.
+    /// </summary>
+    internal long? RemindAt { get; set; }
+
+    /// <summary>When this instance sent a reminder for <see cref="Version"/>; null if it has not.</summary>
+    internal long? RemindedAt { get; set; }
+
+    /// <summary>The result of the read that found the lease expired.</summary>
+    internal NodeData? Expired { get; set; }
+}
+
+/// <summary>Where a <see cref="TrackedLease"/> is in the steps of the <see cref="LeaseObserver"/>.</summary>
+internal enum TrackingPhase
+{
+    /// <summary>Waits for its due time.</summary>
+    Scheduled,
+
+    /// <summary>Its znode is being read.</summary>
+    Reading,
+
+    /// <summary>Has expired, and waits in the backlog for the write that ends it.</summary>
+    Backlogged,
+
+    /// <summary>Has been claimed for the write that ends it.</summary>
+    Expiring,
+
+    /// <summary>Has been removed from the table.</summary>
+    Forgotten,
+}

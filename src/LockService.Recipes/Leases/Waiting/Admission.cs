@@ -1,0 +1,83 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+
+namespace LockService.Recipes.Leases.Waiting;
+
+/// <summary>
+/// Decides whether an acquire request gets its lease, joins the queues or is rejected. The decision does no I/O, because it is repeated
+/// after every version conflict.
+/// </summary>
+internal static class Admission
+{
+    /// <summary>Decides on a new request, or on a waiter that was called.</summary>
+    /// <param name="waiter">The request.</param>
+    /// <param name="queues">The current state of each of the request's resources.</param>
+    /// <param name="place">This instance's ephemeral znode; see <see cref="Waiter.Place"/>.</param>
+    /// <returns>The outcome, and the states to write. An unchanged state is returned as the same object.</returns>
+    internal static (WaiterEvent Outcome, LeaseQueue[] Next) Decide(LocalWaiter waiter, LeaseQueue[] queues, string place)
+    {
+        LeaseRequest request = waiter.Request;
+        if (waiter.IsDropped)
+        {
+            // An earlier attempt at this write found the idempotency record: another instance has executed the request.
+            return (WaiterEvent.Dropped, queues);
+        }
+
+        if (request.Conversion is { } conversion)
+        {
+            if (conversion.Rewrite is null || queues[0].HolderOf(conversion.Lease.Node) is null)
+            {
+                return (WaiterEvent.Dropped, Without(request, queues));
+            }
+
+            if (queues[0].IsConvertedBesides(conversion.Lease.Node))
+            {
+                return (WaiterEvent.ConversionConflict, Without(request, queues));
+            }
+        }
+
+        LeaseQueue[] next = [.. queues];
+        for (int i = 0; i < queues.Length; i++)
+        {
+            if (request.Options.Permits > 0 && !LeaseQueue.TryPrepare(ref next[i], request.Options.Permits, request.Options.Limit))
+            {
+                return (WaiterEvent.Rejected, queues);
+            }
+
+            bool isPresent = next[i].WaiterOf(request.Node) is not null || next[i].HolderOf(request.Node) is not null;
+            LeaseQueue entered = isPresent ? next[i] : next[i].Enter(request.WaiterAt(i, place));
+            next[i] = entered.Advance();
+            if (request.MayWait && ExceedsCapacity(request, queues[i], entered) && !next[i].IsReadyFor(request.Node))
+            {
+                return (WaiterEvent.QueueFull, queues);
+            }
+        }
+
+        if (Array.TrueForAll(next, queue => queue.IsReadyFor(request.Node)))
+        {
+            return (WaiterEvent.Granted, Array.ConvertAll(next, queue => Take(request, queue)));
+        }
+
+        if (Array.Exists(next, queue => queue.Holders.Count(one => one.Grant is not null) >= LeaseQueue.MaxGrants))
+        {
+            // Earlier waiters have used up the grants of this write. Commit their grants; this request may fit into the next write.
+            return (WaiterEvent.Contended, Array.ConvertAll(queues, queue => queue.Advance()));
+        }
+
+        return request.MayWait ? (WaiterEvent.Enqueued, next) : (WaiterEvent.Rejected, queues);
+    }
+
+    /// <summary>Removes the request from the queues, and grants leases to the waiters that it was blocking.</summary>
+    internal static LeaseQueue[] Without(LeaseRequest request, LeaseQueue[] queues) =>
+        Array.ConvertAll(queues, queue => queue.WaiterOf(request.Node) is null ? queue : queue.Leave(request.Node).Advance());
+
+    /// <summary>A full queue still admits a conversion, of which there is at most one, and the retry of one of its waiters.</summary>
+    private static bool ExceedsCapacity(LeaseRequest request, LeaseQueue before, LeaseQueue entered) =>
+        request.Conversion is null
+        && entered.Waiters.Length > before.Waiters.Length
+        && before.IsFull
+        && !before.HasRoomForRetry(entered.Waiters[^1]);
+
+    private static LeaseQueue Take(LeaseRequest request, LeaseQueue queue) =>
+        request.Conversion is null ? queue.Take(request.Node) : queue.Convert(request.Node, request.Conversion.Rewrite);
+}

@@ -1,0 +1,182 @@
+using LockService.Recipes.Bridges;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+
+namespace LockService.Recipes.Leases.Waiting;
+
+/// <summary>
+/// The second phase of acquiring a bridged lock. The request already holds our lease, and now also waits for the Curator or kazoo clients
+/// of the same lock.
+/// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>For each bridged lock in name order, create a contender znode (<see cref="NativeLock"/>) and wait until it is first.</item>
+/// <item>
+/// While waiting, renew the lease for only one session timeout at a time, so that a dead instance blocks other clients no longer than a
+/// dead native client would.
+/// </item>
+/// <item>Renew the lease for its full TTL and write the idempotency record. A retry before this step is a new request.</item>
+/// </list>
+/// On a timeout or failure the lease is released, which also deletes its contenders.
+/// </remarks>
+internal sealed class BridgedAcquisition(
+    RenewalFactory renewals,
+    LeaseReader leaseReader,
+    LeaseTerminator terminator,
+    LocalWaiters localWaiters,
+    LeaseObserver observer,
+    NativeLocks nativeLocks,
+    CommitPipelines pipelines,
+    BackgroundCleanups cleanups,
+    InstanceLifetime lifetime,
+    CoordinationOptions options,
+    TimeProvider clock,
+    LeaseRequest request,
+    IdempotencyRecord? record,
+    long arrived
+)
+{
+    private readonly TimeSpan _step = options.SessionTimeout;
+    private bool _hasWaited;
+
+    /// <summary>The lease's version before the write of the idempotency record; -1 until that write is sent.</summary>
+    private int _unrecorded = -1;
+
+    private TimeSpan Left =>
+        request.Options.Wait - clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+
+    /// <param name="grant">The lease, which has not been returned to the client yet.</param>
+    /// <param name="cancellationToken">Signals that the client has disconnected.</param>
+    internal async Task<AcquireResult> TakeAsync(LockGrant grant, CancellationToken cancellationToken)
+    {
+        long granted = clock.GetTimestamp();
+        bool isOver = false;
+        try
+        {
+            using WaiterLimit.Reservation? seats = Left > TimeSpan.Zero ? localWaiters.Limit.Reserve(request.Resources.Count) : null;
+            foreach ((LeaseResource resource, LockMode mode) in request.Resources.Zip(request.Modes))
+            {
+                if (nativeLocks.NativeOf(resource) is { } native && !await TryPassAsync(native, mode, cancellationToken))
+                {
+                    await ReleaseAsync();
+                    isOver = true;
+                    LockState state = await leaseReader.ReadAsync(resource, cancellationToken);
+                    return new AcquireResult.Held([state], Rejection.RetryAfter(state));
+                }
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            if (_hasWaited || record is not null || clock.GetElapsedTime(granted) > grant.Ttl / 4)
+            {
+                var terms = new RenewTerms(grant.Ttl, MayShorten: true, clock.GetElapsedTime(arrived));
+                _unrecorded = record is null ? -1 : observer.Known(request.Lease.Path)?.Version ?? 0;
+                if (await RenewAsync(terms, record) is not { } renewed)
+                {
+                    // A collision means that a duplicate of the request succeeded. The caller replays its record.
+                    return record is { Collided: true } ? new AcquireResult.Ended() : throw Lost();
+                }
+
+                grant = renewed;
+            }
+
+            isOver = true;
+            return new AcquireResult.Granted(grant);
+        }
+        finally
+        {
+            if (!isOver)
+            {
+                cleanups.Run(ReleaseAsync);
+            }
+        }
+    }
+
+    /// <returns>False if the wait timed out.</returns>
+    private async Task<bool> TryPassAsync(NativeLock native, LockMode mode, CancellationToken cancellationToken)
+    {
+        string contender = native.ContenderOf(request.Node, mode);
+        if (!await native.EnterAsync(request.Lease.Path, contender, request.Options.Owner))
+        {
+            throw Lost();
+        }
+
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.Draining);
+        while (await native.FindBlockerAsync(contender) is { } blocker)
+        {
+            if (Left == TimeSpan.Zero)
+            {
+                return false;
+            }
+
+            _hasWaited = true;
+            _ = await RenewAsync(new RenewTerms(_step, MayShorten: true), along: null) ?? throw Lost();
+            await native.WaitAsync(blocker, Left < _step / 3 ? Left : _step / 3, stop.Token);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (lifetime.Draining.IsCancellationRequested)
+            {
+                throw new DrainingException();
+            }
+        }
+
+        return true;
+    }
+
+    private Task<LockGrant?> RenewAsync(RenewTerms terms, IdempotencyRecord? along) =>
+        renewals.Create(request.Lease, terms, along).RunAsync(pipelines.NewDeadline(), CancellationToken.None);
+
+    /// <summary>
+    /// The version check keeps the lease if its idempotency record was written, because a retry may have returned it to the client.
+    /// </summary>
+    private Task ReleaseAsync() =>
+        terminator.EndAsync(
+            request.Lease,
+            request.RecordAt(0),
+            new Ending(request.Node, Version: _unrecorded) { Reopens = true },
+            pipelines.NewDeadline()
+        );
+
+    private static StoreUnavailableException Lost() => new("The request lost its position in the queue.");
+}
+
+/// <summary>Creates the <see cref="BridgedAcquisition"/> for each request for a bridged lock.</summary>
+internal sealed class BridgedAcquisitionFactory(
+    RenewalFactory renewals,
+    LeaseReader leaseReader,
+    LeaseTerminator terminator,
+    LocalWaiters localWaiters,
+    LeaseObserver observer,
+    NativeLocks nativeLocks,
+    CommitPipelines pipelines,
+    BackgroundCleanups cleanups,
+    InstanceLifetime lifetime,
+    CoordinationOptions options,
+    TimeProvider clock
+)
+{
+    internal BridgedAcquisition Create(LeaseRequest request, IdempotencyRecord? record, long arrived) =>
+        new(
+            renewals,
+            leaseReader,
+            terminator,
+            localWaiters,
+            observer,
+            nativeLocks,
+            pipelines,
+            cleanups,
+            lifetime,
+            options,
+            clock,
+            request,
+            record,
+            arrived
+        );
+}

@@ -1,0 +1,93 @@
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Leases.Waiting;
+
+/// <summary>Builds the result of an acquire request that got no lease: who holds the resource, and when to retry.</summary>
+internal sealed class Rejection(
+    LeaseReader leaseReader,
+    DeadlockDetector deadlockDetector,
+    StoreReader store,
+    BatchedReads reads,
+    LeaseRequest request,
+    LeaseQueue[] seen
+)
+{
+    /// <summary>The upper limit of the suggested retry delay while the resource is held.</summary>
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(5);
+
+    internal bool HasWaited { get; init; }
+
+    /// <summary>Whether another write removed the waiter from its queue.</summary>
+    internal bool IsDropped { get; init; }
+
+    /// <exception cref="StoreUnavailableException">The waiter lost its queue position, for example through a session expiry.</exception>
+    internal async Task<AcquireResult> DescribeAsync(CancellationToken cancellationToken)
+    {
+        if (request.Options.Permits > 0 && LimitConflict(seen[0].Limit) is { } conflict)
+        {
+            return conflict;
+        }
+
+        if (IsDropped)
+        {
+            return HasLostLease || await IsServedElsewhereAsync(cancellationToken)
+                ? new AcquireResult.Ended()
+                : throw new StoreUnavailableException("The request lost its position in the queue.");
+        }
+
+        LockState[] states = await leaseReader.DescribeAsync(
+            [
+                .. request
+                    .Resources.Zip(seen)
+                    .Where((one, i) => seen.Length == 1 || !one.Second.Enter(request.WaiterAt(i, "")).Advance().IsReadyFor(request.Node))
+                    .Select(one => (one.First, WithoutCaller(one.Second))),
+            ],
+            withWaiters: false,
+            cancellationToken
+        );
+        return new AcquireResult.Held(states, states.Select(RetryAfter).DefaultIfEmpty().Max())
+        {
+            Deadlock =
+                HasWaited && request.Resources[0].Kind.Folder == LeaseKind.Lock.Folder
+                    ? await deadlockDetector.FindAsync(request, seen, cancellationToken)
+                    : null,
+        };
+    }
+
+    /// <summary>A converting client is a holder, but is not blocked by its own lease.</summary>
+    private LeaseQueue WithoutCaller(LeaseQueue queue) =>
+        request.Conversion is { Lease.Node: var own } ? queue with { Holders = [.. queue.Holders.Where(one => one.Node != own)] } : queue;
+
+    /// <summary>Returns why the semaphore could never satisfy the request, or null if it could.</summary>
+    private AcquireResult.LimitConflict? LimitConflict(PermitLimit? limit)
+    {
+        bool isOther = !HasWaited && request.Options.Limit is { } wanted && limit is not null && wanted != limit.Permits;
+        return isOther || request.Options.Permits > (limit?.Permits ?? request.Options.Limit ?? 0)
+            ? new AcquireResult.LimitConflict(limit?.Permits, HasWaited)
+            : null;
+    }
+
+    /// <summary>Whether the lease that the request wanted to convert has ended.</summary>
+    private bool HasLostLease =>
+        request.Conversion is { } conversion && (conversion.Rewrite is null || seen[0].HolderOf(conversion.Lease.Node) is null);
+
+    /// <summary>Whether a duplicate of the request has succeeded and written the idempotency record.</summary>
+    private async Task<bool> IsServedElsewhereAsync(CancellationToken cancellationToken) =>
+        request.Record is { } record
+        && (await store.ReadAsync((client, token) => reads.GetDataAsync(client, [record.Path], latest: true, token), cancellationToken))[0]
+            is not null;
+
+    /// <summary>
+    /// Suggests a retry delay. A holder can release at any time, so its remaining TTL is capped; a lock delay lasts its full time.
+    /// </summary>
+    internal static TimeSpan RetryAfter(LockState state)
+    {
+        TimeSpan held = state.Holders.Select(holder => holder.Remaining ?? s_longestPause).DefaultIfEmpty(TimeSpan.Zero).Min();
+        TimeSpan pause = held < s_longestPause ? held : s_longestPause;
+        TimeSpan closed = state.Closed ?? TimeSpan.Zero;
+        return pause > closed ? pause : closed;
+    }
+}

@@ -1,0 +1,90 @@
+using LockService.Recipes.Leases.Model;
+
+namespace LockService.Recipes;
+
+/// <summary>The holders of a lock and its waiters.</summary>
+/// <param name="Name">The lock.</param>
+/// <param name="Holders">The holders; more than one only in shared mode.</param>
+/// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
+/// <param name="QueueLength">Number of all waiters.</param>
+public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, IReadOnlyList<LockWaiter> Waiters, int QueueLength)
+{
+    /// <summary>
+    /// The approximate remaining lock delay or minimum hold time, during which the lock is not granted; null if neither applies.
+    /// </summary>
+    public TimeSpan? Closed { get; init; }
+
+    /// <summary>The owner that released the lock, while its minimum hold time lasts; otherwise null.</summary>
+    public string? LastOwner { get; init; }
+
+    /// <summary>The total number of permits of a semaphore; null for other resources, or if the semaphore does not exist.</summary>
+    internal PermitLimit? Limit { get; init; }
+
+    /// <summary>The number of semaphore permits that are currently held.</summary>
+    internal int Held { get; init; }
+}
+
+/// <summary>The state of a lease, as returned to its holder.</summary>
+/// <param name="Name">The name of the resource; for a multi-lock, the first in name order.</param>
+/// <param name="Holder">The holder, with the time of the grant and the remaining TTL.</param>
+/// <param name="Ttl">The TTL that a renewal uses by default.</param>
+public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
+{
+    /// <summary>What is held: <c>lock</c>, <c>multilock</c> for several at once, <c>election</c> or <c>semaphore</c>.</summary>
+    public required string Kind { get; init; }
+
+    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
+    public IReadOnlyList<LockMember>? Locks { get; init; }
+
+    /// <summary>The number of semaphore permits held; null for other leases.</summary>
+    public int? Permits => Holder.Permits > 0 ? Holder.Permits : null;
+
+    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
+    public IReadOnlyList<string>? PoolMembers => Holder.PoolMembers;
+
+    /// <summary>The names of all its locks.</summary>
+    public IEnumerable<string> Names => Locks is null ? [Name] : Locks.Select(one => one.Name);
+}
+
+/// <summary>A lease that was looked up by its holder's public attributes instead of its id.</summary>
+/// <param name="LeaseId">The secret that renews and releases the lease. Disclose it only to the holder.</param>
+/// <param name="Holder">Its holder.</param>
+/// <param name="Principal">The principal that acquired the lease; null if authentication was off.</param>
+public sealed record FoundLease(string LeaseId, LockHolder Holder, string? Principal);
+
+/// <summary>A holder of a lock.</summary>
+/// <param name="Owner">The holder's display name.</param>
+/// <param name="Mode">Exclusive or shared.</param>
+/// <param name="FencingToken">The fencing token of the lease.</param>
+/// <param name="AcquiredAt">The time of the grant.</param>
+/// <param name="Remaining">The approximate remaining TTL; null for a native Curator or kazoo holder.</param>
+/// <param name="Metadata">The key-value pairs from the acquire request.</param>
+public sealed record LockHolder(
+    string Owner,
+    LockMode Mode,
+    long FencingToken,
+    DateTimeOffset AcquiredAt,
+    TimeSpan? Remaining,
+    IReadOnlyDictionary<string, string> Metadata
+)
+{
+    /// <summary>The holder's published JSON value; null for none.</summary>
+    internal string? Value { get; init; }
+
+    /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
+    internal int Permits { get; init; }
+
+    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
+    internal IReadOnlyList<string>? PoolMembers { get; init; }
+}
+
+/// <summary>A waiter for a lock.</summary>
+/// <param name="Position">The queue position, starting at 1.</param>
+/// <param name="Owner">The waiter's display name.</param>
+/// <param name="Mode">Exclusive or shared.</param>
+/// <param name="Waiting">About how long it has been waiting.</param>
+public sealed record LockWaiter(int Position, string Owner, LockMode Mode, TimeSpan Waiting)
+{
+    /// <summary>The number of semaphore permits requested; 0 for other resources.</summary>
+    internal int Permits { get; init; }
+}

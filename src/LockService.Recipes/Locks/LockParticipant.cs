@@ -1,0 +1,43 @@
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Locks;
+
+/// <summary>A lock in a read-only transaction. It never adds to a write, because conditions refer to leases instead of locks.</summary>
+internal sealed class LockParticipant(
+    LeaseStore leaseStore,
+    LeaseReader leaseReader,
+    StoreReader store,
+    BatchedReads reads,
+    LeaseResource resource
+) : TransactionParticipant(resource.Path)
+{
+    internal override IReadOnlyList<string> Nodes => [Resource];
+
+    internal override bool IsUsed => false;
+
+    /// <summary>The lock.</summary>
+    internal LockState State { get; private set; } = null!;
+
+    /// <summary>
+    /// Whether the lock's document was unchanged after its leases were read, so that <see cref="State"/> belongs to the same snapshot as
+    /// the other participants. Renewals do not count as changes.
+    /// </summary>
+    internal bool IsOfMoment { get; private set; }
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        LeaseQueue queue = leaseStore.Of(resource.Kind).Parse(nodes[0]);
+        State = await leaseReader.DescribeAsync(resource, queue, withWaiters: true, CancellationToken.None);
+        NodeData?[] after = await store.ReadAsync((client, token) => reads.GetDataAsync(client, Nodes, latest: true, token), deadline);
+        IsOfMoment = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
+    }
+
+    internal override void AddTo(AtomicWrite unit) => throw new InvalidOperationException("A lock can only be read in a transaction.");
+}

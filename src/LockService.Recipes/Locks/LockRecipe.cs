@@ -1,0 +1,355 @@
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Locks;
+
+/// <summary>
+/// Exclusive and shared locks with leases. A lock has at most one exclusive holder or any number of shared holders, provided that clients
+/// count their lease from when they sent the request. Fencing tokens protect against holders that stall. Waiters are served in arrival
+/// order across instances.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/locks/&lt;name&gt;           persistent; data = the holders and waiters (LeaseQueue); deleted when both are empty
+/// &lt;root&gt;/locks/&lt;name&gt;/&lt;lease&gt;   persistent; data = the lease's owner, TTL and metadata (LeaseRecord)
+/// </code>
+/// <list type="number">
+/// <item>An acquire adds the client to the lock's document with a version check. If the lock is free, the same write creates the lease's
+/// znode, and its zxid is the fencing token.</item>
+/// <item>The write that ends a lease also grants the next one, even if that waiter is connected to another instance.</item>
+/// <item>A renewal rewrites only the lease's znode, and can go through any instance.</item>
+/// <item>If the lease's znode does not change for one TTL, an instance that tracks it deletes it with a version check.</item>
+/// </list>
+/// <para>The commit pipelines resolve lost replies (<see cref="CommitPipelines"/>). After a session expiry, a waiter keeps its position
+/// unless another instance has removed it in the meantime. A cancelled request leaves the queue; a lease that was granted concurrently is
+/// released, or kept for a retry if the request has an idempotency key. It is not guaranteed that a holder learns in time that it has lost
+/// its lease, or that waiters survive a crash of their instance.</para>
+/// <para>Source: ZooKeeper's lock and shared lock recipes, with leases in place of ephemeral znodes. Lock delays and fencing tokens
+/// (sequencers) are from Chubby (Burrows, 2006).</para>
+/// </remarks>
+public sealed class LockRecipe
+{
+    /// <summary>The maximum page size of a list.</summary>
+    public const int MaxPage = ListPage.MaxLimit;
+
+    private readonly LeaseFeedFactory _leaseFeeds;
+    private readonly LeaseStore _leaseStore;
+    private readonly LeaseReader _leaseReader;
+    private readonly DeadlockDetector _deadlockDetector;
+    private readonly OverdueLeases _overdue;
+    private readonly CoordinationOptions _options;
+    private readonly LeaseCommands _leases;
+    private readonly FeedRegistry<LockEvent> _feeds;
+
+    internal LockRecipe(
+        LeaseCommandsFactory commandsFactory,
+        LeaseFeedFactory leaseFeeds,
+        LeaseStore leaseStore,
+        LeaseReader leaseReader,
+        DeadlockDetector deadlockDetector,
+        OverdueLeases overdue,
+        CoordinationOptions options,
+        FeedRegistry<LockEvent> feeds
+    )
+    {
+        _leaseFeeds = leaseFeeds;
+        _leaseStore = leaseStore;
+        _leaseReader = leaseReader;
+        _deadlockDetector = deadlockDetector;
+        _overdue = overdue;
+        _options = options;
+        _leases = commandsFactory.Create(LeaseKind.Lock);
+        _feeds = feeds;
+    }
+
+    /// <summary>Acquires the lock, waiting in arrival order for at most <see cref="AcquireOptions.Wait"/>.</summary>
+    /// <param name="name">See <see cref="ResourceName"/>.</param>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Leaves the queue. A lease that was granted concurrently is released.</param>
+    /// <exception cref="StoreUnavailableException">
+    /// ZooKeeper is unavailable, or the waiter's session was lost. No lease was granted.
+    /// </exception>
+    /// <exception cref="EffectUnknownException">
+    /// A lease may have been granted. It is released in the background, or expires after one TTL at the latest.
+    /// </exception>
+    /// <exception cref="TooManyWaitersException">This instance or the lock's queue has reached its limit of waiters.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        return options.LeaseId is null
+            ? _leases.AcquireAsync(name, options.Mode, options, cancellationToken)
+            : ReacquireAsync(name, options, cancellationToken);
+    }
+
+    /// <summary>Renews a lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="name">The lock.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the current TTL.</param>
+    /// <param name="key">The idempotency key; null for none. A retry renews again, for the TTL of the first response.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The lease; null if it has ended or never existed.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">The write may or may not have been applied.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<LockGrant?> RenewAsync(
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    ) => _leases.RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellationToken);
+
+    /// <summary>
+    /// Converts a lease to another mode and renews it. A downgrade to shared is immediate and atomic. An upgrade to exclusive waits for the
+    /// other holders, ahead of all other waiters. If the lease already has the mode, it is only renewed.
+    /// </summary>
+    /// <param name="name">The lock.</param>
+    /// <param name="options">
+    /// The lease id, the new mode and the wait. The owner, principal and TTL are taken from the existing lease.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Stops waiting. The caller keeps its lease, in the new mode if the conversion happened concurrently.
+    /// </param>
+    /// <returns>The result, which is <see cref="AcquireResult.Ended"/> if the lease ended before or during the wait.</returns>
+    /// <inheritdoc cref="AcquireAsync" path="/exception"/>
+    public async Task<AcquireResult> ConvertAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        if (
+            _leases.Find(name, options.LeaseId ?? "") is not { } lease
+            || await _leaseReader.FindAsync(lease, cancellationToken) is not (_, { Held.Record: var record } seen)
+        )
+        {
+            return new AcquireResult.Ended();
+        }
+
+        return record.Mode != options.Mode
+            ? await _leases.AcquireAsync(
+                name,
+                options.Mode,
+                options with
+                {
+                    Owner = record.Owner,
+                    Principal = record.Principal,
+                    Ttl = TimeSpan.FromMilliseconds(record.TtlMs),
+                    Converts = seen,
+                },
+                cancellationToken
+            )
+            : await _leases.ReacquireAsync(lease, ttl: null, options.Key, cancellationToken);
+    }
+
+    /// <summary>
+    /// Releases a lease. Cannot be cancelled. Releasing twice is safe; a retry with the same idempotency key also reports success.
+    /// </summary>
+    /// <param name="name">The lock.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="reopens">
+    /// Whether to make the lock available at once, even if <see cref="AcquireOptions.MinHold"/> has not elapsed.
+    /// </param>
+    /// <returns>False if the lease had already ended or never existed.</returns>
+    /// <inheritdoc cref="RenewAsync" path="/exception"/>
+    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key, bool reopens = false) =>
+        _leases.ReleaseAsync(_leases.Find(name, leaseId), key, reopens: reopens);
+
+    /// <summary>
+    /// Revokes all leases on a lock and ends any lock delay or minimum hold time. Native clients are not affected. The holders' next
+    /// renewals fail, and the waiters are served in order. Cannot be cancelled.
+    /// </summary>
+    /// <inheritdoc cref="RenewAsync" path="/exception"/>
+    public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => _leases.ForceReleaseAsync(name, options);
+
+    /// <summary>Reads the holders and waiters of a lock. The read is linearizable.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public Task<LockState> GetAsync(string name, CancellationToken cancellationToken) =>
+        _leaseReader.ReadAsync(_leases.Resource(name), cancellationToken);
+
+    /// <summary>
+    /// Lists held locks sorted by name, with the number of their waiters. The page includes every lock that was granted before the call and
+    /// is still held; locks that change during the call may be missing.
+    /// </summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public Task<Page<LockState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
+        new LeaseListing(_leaseStore, _leaseReader, LeaseKind.Lock).ReadAsync(prefix, after, limit, cancellationToken);
+
+    /// <summary>
+    /// Reads the wait-for graph across all instances. It includes every wait that began before the call and has not ended.
+    /// </summary>
+    /// <param name="isWanted">Selects locks by name.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public Task<WaitGraph> GetWaitsAsync(Func<string, bool> isWanted, CancellationToken cancellationToken) =>
+        _deadlockDetector.ReadAsync(isWanted, cancellationToken);
+
+    /// <summary>Returns whether a fencing token belongs to a current holder of the lock.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken) =>
+        _leaseReader.IsTokenOfHolderAsync(_leases.Resource(name), fencingToken, cancellationToken);
+
+    /// <summary>Returns whether a lease, which may be a multi-lock lease, currently holds the lock.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<bool> VerifyAsync(string name, string leaseId, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return await GetLeaseAsync(leaseId, cancellationToken) is { } lease && lease.Names.Contains(name);
+    }
+
+    /// <summary>Reads a lease. The read is linearizable.</summary>
+    /// <returns>Null if the lease has ended or never existed.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<LeaseState?> GetLeaseAsync(string leaseId, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(leaseId);
+        if (Lease.Parse(_options.Root, leaseId) is not { } lease)
+        {
+            return null;
+        }
+
+        (LockHolder Holder, SeenLease Lease)? found = await _leaseReader.FindAsync(lease, cancellationToken);
+        if (found is not null && await _overdue.TryExpireAsync([lease.Path], cancellationToken))
+        {
+            found = await _leaseReader.FindAsync(lease, cancellationToken);
+        }
+
+        if (found is not (var holder, { Held.Record: var record }))
+        {
+            return null;
+        }
+
+        return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs))
+        {
+            Kind = lease.Resource.Kind.Name,
+            Locks = record.Locks,
+        };
+    }
+
+    /// <summary>
+    /// Finds a holder's lease by a metadata value, for protocols that have no lease ids. Every reader of the lock can see the value, so it
+    /// identifies the holder but does not authenticate it.
+    /// </summary>
+    /// <param name="name">The lock.</param>
+    /// <param name="key">The metadata key.</param>
+    /// <param name="text">The metadata value to match.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>Null if no current holder has this value.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<FoundLease?> FindLeaseAsync(string name, string key, string text, CancellationToken cancellationToken)
+    {
+        LeaseResource resource = _leases.Resource(name);
+        LeaseQueue queue = await _leaseStore.Of(LeaseKind.Lock).ReadAsync(name, cancellationToken);
+        foreach (Holder holder in queue.Holders.Where(one => Lease.IsNode(one.Node)))
+        {
+            var lease = new Lease(resource, holder.Node);
+            if (
+                await _leaseReader.FindAsync(lease, cancellationToken) is (var found, { Held.Record: var record })
+                && record.Metadata?.GetValueOrDefault(key) == text
+            )
+            {
+                return new FoundLease(lease.Id, found, record.Principal);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Subscribes to the events of a lock. Dispose the subscription to stop.</summary>
+    /// <param name="name">The lock.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<LockEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
+    {
+        return new Subscription<LockEvent>(
+            await ListenAsync(_leases.Resource(name), cancellationToken),
+            async token => new LockEvent(LockEventType.Resync, name) { State = await GetAsync(name, token) },
+            lastEventId
+        );
+    }
+
+    /// <summary>
+    /// Subscribes to the events of one lease: <see cref="LockEventType.ExpiringSoon"/>, and its end as the last event. If this instance
+    /// missed how the lease ended, it reports <see cref="LockEventType.Expired"/>. Dispose the subscription to stop.
+    /// </summary>
+    /// <returns>Null if the lease has ended, was released, or never was.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<LockEvent>?> ListenToLeaseAsync(string leaseId, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(leaseId);
+        if (Lease.Parse(_options.Root, leaseId) is not { Resource: var resource, Node: var node })
+        {
+            return null;
+        }
+
+        FeedRegistry<LockEvent>.Listener listener = await ListenAsync(resource, cancellationToken);
+        // Take the log position before reading the lease, so that an end during the read is not missed.
+        string from = listener.Feed.Log.IdOf(listener.Feed.Log.End);
+        try
+        {
+            if (await GetLeaseAsync(leaseId, cancellationToken) is not null)
+            {
+                return new Subscription<LockEvent>(listener, PresentAsync, from)
+                {
+                    IsWanted = next =>
+                        next.IsResync ? next.Lease is null : next.Lease == node && (IsEnd(next) || next.Type == LockEventType.ExpiringSoon),
+                    IsLast = IsEnd,
+                };
+            }
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
+
+        listener.Dispose();
+        return null;
+
+        static bool IsEnd(LockEvent next) => next.Type is LockEventType.Released or LockEventType.Expired or LockEventType.Revoked;
+
+        async Task<LockEvent?> PresentAsync(CancellationToken token) =>
+            await GetLeaseAsync(leaseId, token) is null ? new LockEvent(LockEventType.Expired, resource.Name) : null;
+    }
+
+    /// <summary>Renews the lease of a holder that acquires its lock again.</summary>
+    private async Task<AcquireResult> ReacquireAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
+    {
+        Lease? lease = _leases.Find(name, options.LeaseId!);
+        if (lease is not null && await _leaseReader.FindAsync(lease, cancellationToken) is (var holder, _) && holder.Mode != options.Mode)
+        {
+            return new AcquireResult.OtherMode(holder.Mode);
+        }
+
+        return await _leases.ReacquireAsync(lease, options.Ttl, options.Key, cancellationToken);
+    }
+
+    private Task<FeedRegistry<LockEvent>.Listener> ListenAsync(LeaseResource resource, CancellationToken cancellationToken) =>
+        _feeds.ListenAsync(resource.Path, () => _leaseFeeds.Create(resource, next => next), cancellationToken);
+}

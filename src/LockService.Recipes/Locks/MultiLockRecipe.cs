@@ -1,0 +1,94 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+
+namespace LockService.Recipes.Locks;
+
+/// <summary>
+/// One lease on several locks, granted for all of them or none, in any mix of modes. Multi-lock requests cannot deadlock each other. They
+/// share the locks and queues of <see cref="LockRecipe"/>.
+/// </summary>
+/// <remarks>
+/// Znode layout, in addition to that of <see cref="LockRecipe"/>:
+/// <code>
+/// &lt;root&gt;/locks/&lt;first name&gt;/&lt;lease&gt;   persistent; the lease, stored with the first lock in name order
+/// &lt;root&gt;/locks/&lt;other name&gt;/&lt;lease&gt;   persistent; a marker in each of the other locks
+/// </code>
+/// <list type="number">
+/// <item>One transaction adds the request to the queues of all its locks, or grants the lease if all are free. Any two requests are
+/// therefore in the same order in every queue that they share, which rules out a deadlock.</item>
+/// <item>When the request reaches the front of a queue, that lock is reserved for it. Once all are reserved, one transaction grants the
+/// lease.</item>
+/// <item>One transaction ends the lease on all locks.</item>
+/// </list>
+/// <para>While a request waits for one of its locks, later requests wait behind it for the others, even if those are free. Source:
+/// conservative two-phase locking, in which a transaction requests all of its locks at once.</para>
+/// </remarks>
+public sealed class MultiLockRecipe
+{
+    /// <summary>
+    /// The maximum number of locks in one lease. With the longest names and the largest metadata, granting 32 locks writes about 250 KiB,
+    /// which is half of a commit batch.
+    /// </summary>
+    public const int MaxLocks = LockMember.MaxPerLease;
+
+    private readonly LeaseCommands _leases;
+
+    internal MultiLockRecipe(LeaseCommandsFactory commandsFactory) => _leases = commandsFactory.Create(LeaseKind.MultiLock);
+
+    /// <summary>Acquires all of the locks, waiting in arrival order of each for at most <see cref="AcquireOptions.Wait"/>.</summary>
+    /// <param name="locks">1 to <see cref="MaxLocks"/> different locks, in any order.</param>
+    /// <param name="options">
+    /// The parameters of the request. The mode is ignored because each lock has its own; a lease id or a priority is not allowed.
+    /// </param>
+    /// <param name="cancellationToken">Leaves the queues. A lease that was granted concurrently is released.</param>
+    /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
+    public Task<AcquireResult> AcquireAsync(
+        IReadOnlyCollection<LockMember> locks,
+        AcquireOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(locks);
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        ArgumentOutOfRangeException.ThrowIfNotEqual(locks.Count, locks.DistinctBy(one => one.Name).Count());
+        ArgumentOutOfRangeException.ThrowIfZero(locks.Count);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(options.Priority, 0);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(locks.Count, MaxLocks);
+        if (options.LeaseId is not null)
+        {
+            throw new ArgumentException("A multi-lock lease cannot be reacquired by its id. Renew it instead.", nameof(options));
+        }
+
+        foreach (LockMember one in locks)
+        {
+            ResourceName.ThrowIfInvalid(one.Name);
+        }
+
+        LockMember[] ordered = [.. locks.OrderBy(one => one.Name, StringComparer.Ordinal)];
+        return _leases.AcquireAsync(
+            [.. ordered.Select(one => _leases.Resource(one.Name))],
+            [.. ordered.Select(one => one.Mode)],
+            options,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Renews a multi-lock lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the current TTL.</param>
+    /// <param name="key">The idempotency key; null for none. A retry renews again, for the TTL of the first response.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The lease; null if it has ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<LockGrant?> RenewAsync(string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken cancellationToken) =>
+        _leases.RenewAsync(_leases.Find(leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellationToken);
+
+    /// <summary>Releases all locks of a lease atomically. Cannot be cancelled.</summary>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="key">The idempotency key; null for none. A retry with the same key also reports success.</param>
+    /// <returns>False if the lease had already ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<bool> ReleaseAsync(string leaseId, KeyedRequest? key) => _leases.ReleaseAsync(_leases.Find(leaseId), key);
+}

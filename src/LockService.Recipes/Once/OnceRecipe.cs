@@ -1,0 +1,360 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Sweeping;
+
+namespace LockService.Recipes.Once;
+
+/// <summary>
+/// Lets one client, the loader, compute a value while all other clients wait for the result. This prevents a cache stampede when a value
+/// expires.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/once/&lt;key&gt;     a lock (see LockRecipe) whose holder is the loader
+/// &lt;root&gt;/values/&lt;key&gt;   persistent; data = the shared-clock time of publication, the TTL, and the value
+/// </code>
+/// <list type="number">
+/// <item>If a fresh value exists, return it.</item>
+/// <item>Otherwise acquire the lock. The holder becomes the loader, unless a value was published in the meantime.</item>
+/// <item>While another client is loading, wait for the value or the lock, whichever comes first. If the loader crashes or gives up, the
+/// next waiter takes over.</item>
+/// <item>The loader publishes the value in the transaction that releases its lease. If the lease has already ended, nothing is
+/// published.</item>
+/// </list>
+/// <para>TTLs are measured on the <see cref="SharedClock"/>. A value may be computed more than once, because a loader that has lost its
+/// lease may still be running, but its result is rejected. Source: the leases in "Scaling Memcache at Facebook" (Nishtala et al.,
+/// 2013).</para>
+/// </remarks>
+public sealed class OnceRecipe
+{
+    /// <summary>The maximum size of a value, in bytes of UTF-8 JSON.</summary>
+    public const int MaxValueBytes = 256 * 1024;
+
+    /// <summary>The maximum TTL of a value.</summary>
+    public static readonly TimeSpan LongestTtl = TimeSpan.FromDays(1);
+
+    private readonly ForceReleaseFactory _forceReleases;
+    private readonly LeaseParticipantFactory _leaseParticipants;
+    private readonly LeaseStore _leaseStore;
+    private readonly TransactionRunner _transactions;
+    private readonly IdempotentRequests _idempotency;
+    private readonly BackgroundCleanups _cleanups;
+    private readonly SharedClock _sharedClock;
+    private readonly LeaseCommands _leases;
+    private readonly DocumentDirectory<ComputedValue?, CounterOutcome> _values;
+    private readonly FeedRegistry<DocumentEvent> _feeds;
+
+    internal OnceRecipe(
+        LeaseCommandsFactory commandsFactory,
+        ForceReleaseFactory forceReleases,
+        LeaseParticipantFactory leaseParticipants,
+        LeaseStore leaseStore,
+        DocumentDirectoryFactory directories,
+        TransactionRunner transactions,
+        IdempotentRequests idempotency,
+        StoreQuotas quotas,
+        BackgroundCleanups cleanups,
+        Sweeps sweeps,
+        SharedClock sharedClock,
+        FeedRegistry<DocumentEvent> feeds
+    )
+    {
+        _forceReleases = forceReleases;
+        _leaseParticipants = leaseParticipants;
+        _leaseStore = leaseStore;
+        _transactions = transactions;
+        _idempotency = idempotency;
+        _cleanups = cleanups;
+        _sharedClock = sharedClock;
+        _leases = commandsFactory.Create(LeaseKind.Once);
+        _values = directories.Create(ValueKind.Instance);
+        _feeds = feeds;
+        quotas.RegisterCleanup(_values.Path, _values.RemoveObsoleteAsync);
+        sweeps.Add("the values", _values.SweepAsync);
+    }
+
+    /// <summary>Returns the value, or a lease that makes the caller its loader.</summary>
+    /// <param name="key">The name of the value; see <see cref="ResourceName"/>.</param>
+    /// <param name="options">The TTL, owner and metadata of the loader's lease, and how long to wait.</param>
+    /// <param name="cancellationToken">Stops waiting. A lease that was granted concurrently is released.</param>
+    /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
+    public async Task<OnceResult> GetAsync(string key, AcquireOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        await _sharedClock.KnownAsync(cancellationToken);
+        DocumentNode<ComputedValue?> present = await _values.GetAsync(key, cancellationToken);
+        if (ReaderOf(present.Content) is { } known)
+        {
+            return known;
+        }
+
+        AcquireResult result = await _leases.AcquireAsync(
+            key,
+            LockMode.Exclusive,
+            options with
+            {
+                Wait = TimeSpan.Zero,
+            },
+            cancellationToken
+        );
+        return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
+            ? await WaitAsync(key, options, present.Zxid ?? 0, cancellationToken)
+            : await ConcludeAsync(key, options, result, cancellationToken);
+    }
+
+    /// <summary>Publishes the loader's value, and ends its lease.</summary>
+    /// <param name="key">The name of the value.</param>
+    /// <param name="leaseId">The loader's lease.</param>
+    /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
+    /// <param name="ttl">How long the value stays fresh: 1 ms to <see cref="LongestTtl"/>.</param>
+    /// <param name="request">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Cancels the request before the transaction starts.</param>
+    /// <returns>False if the lease has ended or never existed, in which case nothing was published.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public async Task<bool> PublishAsync(
+        string key,
+        string leaseId,
+        ReadOnlyMemory<byte> value,
+        TimeSpan ttl,
+        KeyedRequest? request,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
+        ArgumentOutOfRangeException.ThrowIfLessThan(ttl, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl, LongestTtl);
+        Lease? lease = _leases.Find(key, leaseId);
+        await _sharedClock.KnownAsync(cancellationToken);
+        return await _idempotency.RunAsync(
+            request,
+            async (record, deadline) => lease is not null && await PublishAsync(lease, value, ttl, record, deadline),
+            _ => true
+        );
+    }
+
+    /// <summary>Renews the loader's lease.</summary>
+    /// <inheritdoc cref="LockRecipe.RenewAsync"/>
+    public Task<LockGrant?> RenewAsync(
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    ) => _leases.RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellationToken);
+
+    /// <summary>Releases the loader's lease without publishing a value. The next waiter becomes the loader.</summary>
+    /// <inheritdoc cref="LockRecipe.ReleaseAsync"/>
+    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) =>
+        _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
+
+    /// <summary>Deletes the value and revokes the lease of any current loader, whose result may be based on outdated input.</summary>
+    /// <param name="key">The name of the value.</param>
+    /// <param name="options">The actor and reason to log, and the idempotency key.</param>
+    /// <param name="cancellationToken">Cancels the request if it has not started.</param>
+    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
+    public Task RemoveAsync(string key, ForceReleaseOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        LeaseResource resource = _leases.Resource(key);
+        cancellationToken.ThrowIfCancellationRequested();
+        return _idempotency.RunAsync(
+            options.Key?.WithReserve(),
+            async (record, deadline) =>
+            {
+                var loaders = _forceReleases.Create(resource, options, record: null);
+                await loaders.ReadHoldersAsync(deadline);
+                loaders.LogEnded(await _values.ReplacingUnreadableAsync(key, () => RemoveValueAndLoaderAsync(key, record, deadline)));
+                return true;
+            },
+            _ => true
+        );
+    }
+
+    /// <summary>Step 3: waits until a value is published or the caller becomes the loader.</summary>
+    private async Task<OnceResult> WaitAsync(string key, AcquireOptions options, long after, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        bool isAnswered = false;
+        Task<AcquireResult> turn = _leases.AcquireAsync(
+            key,
+            LockMode.Exclusive,
+            options with
+            {
+                IsAnswered = () => isAnswered,
+            },
+            either.Token
+        );
+        Task<OnceResult> value = WaitForValueAsync(key, after, either.Token);
+        if (await Task.WhenAny(turn, value) == value && value.IsCompletedSuccessfully)
+        {
+            // Leave the lock's queue, and release a lease that was granted concurrently.
+            isAnswered = true;
+            await either.CancelAsync();
+            await ((Task)turn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (turn.IsCompletedSuccessfully && await turn is AcquireResult.Granted(var grant))
+            {
+                GiveBack(grant);
+            }
+
+            return await value;
+        }
+
+        try
+        {
+            return await ConcludeAsync(key, options, await turn, cancellationToken);
+        }
+        finally
+        {
+            await either.CancelAsync();
+            await ((Task)value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Turns the result of the acquire into a response, after checking whether a value was published in the meantime.</summary>
+    private async Task<OnceResult> ConcludeAsync(
+        string key,
+        AcquireOptions options,
+        AcquireResult result,
+        CancellationToken cancellationToken
+    )
+    {
+        if (result is AcquireResult.Ended)
+        {
+            return new OnceResult.Ended();
+        }
+
+        Task<DocumentNode<ComputedValue?>> reading = _values.GetAsync(key, cancellationToken);
+        if (result is not AcquireResult.Granted(var grant))
+        {
+            return ReaderOf((await reading).Content) ?? (OnceResult)new OnceResult.NotLoaded();
+        }
+
+        OnceResult? value;
+        try
+        {
+            value = ReaderOf((await reading).Content);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException && options.Key is null)
+        {
+            GiveBack(grant);
+            throw;
+        }
+        catch (CoordinationException e)
+        {
+            // With an idempotency key the lease is kept, because a retry will receive it.
+            throw new EffectUnknownException("The lease was granted, but the value could not be read.", e);
+        }
+
+        if (value is null)
+        {
+            return new OnceResult.Loader(grant);
+        }
+
+        GiveBack(grant);
+        return value;
+    }
+
+    /// <summary>Releases, in the background, a lease that is not returned to any client.</summary>
+    private void GiveBack(LockGrant grant) => _cleanups.Run(() => _leases.ReleaseAsync(_leases.Find(grant.LeaseId), key: null));
+
+    private async Task<OnceResult> WaitForValueAsync(string key, long after, CancellationToken cancellationToken) =>
+        ReaderOf(
+            (await _values.WaitForChangeAsync(_feeds, key, after, value => ReaderOf(value.Content) is not null, cancellationToken)).Content
+        )
+        // The value expired between the notification and this check.
+        ?? (OnceResult)new OnceResult.NotLoaded();
+
+    private async Task<bool> PublishAsync(
+        Lease lease,
+        ReadOnlyMemory<byte> value,
+        TimeSpan ttl,
+        IdempotencyRecord? record,
+        Deadline deadline
+    )
+    {
+        DocumentParticipant<ComputedValue?, CounterOutcome> document = _values.Enlist(lease.Resource.Name);
+        DocumentParticipant<LeaseQueue?, bool> queue = _leaseStore.Of(LeaseKind.Once).Queues.Enlist(lease.Resource.Name);
+        var loader = _leaseParticipants.Create(lease, [queue]);
+        var computed = new ComputedValue(value, _sharedClock.Latest, (long)ttl.TotalMilliseconds);
+        return await _transactions.RunAsync(
+            [document, queue, loader],
+            () => loader.TryRelease() && document.Apply(_ => new(true, computed, default)).IsEffective,
+            unit => record?.AddTo(unit, "{}"u8),
+            deadline
+        )
+            is not null;
+    }
+
+    private OnceResult.Reader? ReaderOf(ComputedValue? value)
+    {
+        long now = _sharedClock.Now;
+        return value is null || value.IsStale(now)
+            ? null
+            : new OnceResult.Reader(value.Json, TimeSpan.FromMilliseconds(Math.Max(0, now - value.At)));
+    }
+
+    /// <summary>Deletes the value, ends the loader's lease and writes the idempotency record in one transaction.</summary>
+    /// <returns>The loader's queue before the transaction; empty if nothing was written.</returns>
+    private async Task<LeaseQueue> RemoveValueAndLoaderAsync(string key, IdempotencyRecord? record, Deadline deadline)
+    {
+        DocumentParticipant<ComputedValue?, CounterOutcome> document = _values.Enlist(key);
+        DocumentParticipant<LeaseQueue?, bool> queue = _leaseStore.Of(LeaseKind.Once).Queues.Enlist(key);
+        LeaseQueue before = LeaseQueue.Empty;
+        CommitResult? written = await _transactions.RunAsync(
+            [document, queue],
+            () =>
+            {
+                before = queue.Current.Content ?? LeaseQueue.Empty;
+                bool hadValue = document.Apply(present => new(present.Content is not null, null, default)).IsEffective;
+                bool hadLoader = queue
+                    .Apply(_ => new(before.Holders.Length > 0, ForceRelease.EndHolders(before).Advance(), true))
+                    .IsEffective;
+
+                // The record is written even if there was nothing to remove, so that a retry cannot remove a later value.
+                return hadValue || hadLoader || record is not null;
+            },
+            unit => record?.AddTo(unit, "{}"u8),
+            deadline
+        );
+        return written is null ? LeaseQueue.Empty : before;
+    }
+}
+
+/// <summary>
+/// The result of a request for a value: <see cref="Reader"/>, <see cref="Loader"/>, <see cref="NotLoaded"/> or <see cref="Ended"/>.
+/// </summary>
+public abstract record OnceResult
+{
+    private OnceResult() { }
+
+    /// <summary>A fresh value exists.</summary>
+    /// <param name="Json">The value.</param>
+    /// <param name="Age">The time since it was published.</param>
+    public sealed record Reader(ReadOnlyMemory<byte> Json, TimeSpan Age) : OnceResult;
+
+    /// <summary>The caller is the loader and must compute the value.</summary>
+    /// <param name="Grant">The loader's lease.</param>
+    public sealed record Loader(LockGrant Grant) : OnceResult;
+
+    /// <summary>Another client is computing the value and did not publish it in time.</summary>
+    public sealed record NotLoaded : OnceResult;
+
+    /// <summary>An earlier request with the same idempotency key became the loader, and its lease has ended.</summary>
+    public sealed record Ended : OnceResult;
+}

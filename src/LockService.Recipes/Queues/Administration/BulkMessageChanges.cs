@@ -1,0 +1,188 @@
+using System.Globalization;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Queues.Administration;
+
+/// <summary>
+/// Redrives or purges many messages, oldest first, in writes of bounded size. The idempotency record is created with the last write, so a
+/// retry after a partial failure processes the remaining messages.
+/// </summary>
+internal sealed class BulkMessageChanges(
+    DeliveryWriter deliveries,
+    TtlTimers ttls,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines
+)
+{
+    /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
+    /// <param name="queue">The queue.</param>
+    /// <param name="messageIds">The dead letters to redrive; null for all.</param>
+    /// <param name="max">The maximum number of messages to redrive.</param>
+    /// <param name="record">The idempotency record to create with the last write; null for none.</param>
+    /// <param name="cancellationToken">Stops the operation. Messages that were already changed stay changed.</param>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    internal Task<long?> RedriveAsync(
+        CachedQueue queue,
+        IReadOnlyList<string>? messageIds,
+        long max,
+        IdempotencyRecord? record,
+        CancellationToken cancellationToken
+    ) =>
+        ChangeAsync(queue, [MessageState.Dead], messageIds, max, dead => dead!.Restarted(TimeSpan.Zero, now: 0), record, cancellationToken);
+
+    /// <summary>Deletes the messages that are in one of the given states when their segment is read.</summary>
+    /// <returns>The number of messages affected; null if the queue does not exist.</returns>
+    internal Task<long?> PurgeAsync(
+        CachedQueue queue,
+        MessageState[] states,
+        IdempotencyRecord? record,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(queue, states, messageIds: null, long.MaxValue, _ => null, record, cancellationToken);
+
+    private async Task<long?> ChangeAsync(
+        CachedQueue queue,
+        MessageState[] states,
+        IReadOnlyList<string>? messageIds,
+        long max,
+        Func<DeliveryRecord?, DeliveryRecord?> next,
+        IdempotencyRecord? record,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await queue.FindAsync(pipelines.NewDeadline()) is not { Tree: var tree })
+        {
+            return null;
+        }
+
+        HashSet<MessageName>? wanted = messageIds
+            ?.Select(id => DeliveryId.MessageOf(tree.Incarnation, id))
+            .OfType<MessageName>()
+            .ToHashSet();
+        QueueFolder folder = states is [MessageState.Dead] ? QueueFolder.Dead : QueueFolder.Messages;
+        long done = 0;
+        try
+        {
+            DeliveryTransition[] last = [];
+            foreach (
+                SegmentName segment in await QueueReader.RunAsync(
+                    store,
+                    reads,
+                    tree,
+                    (reader, token) => reader.ListAsync(folder, token),
+                    cancellationToken
+                )
+            )
+            {
+                if (wanted?.Any(name => name.Segment == segment) == false)
+                {
+                    continue;
+                }
+
+                IEnumerable<DeliveryTransition> found = (
+                    await QueueReader.RunAsync(
+                        store,
+                        reads,
+                        tree,
+                        (reader, token) => FindAsync(reader, tree, segment, states, token),
+                        cancellationToken
+                    )
+                )
+                    .Where(message => wanted?.Contains(message.Name) != false)
+                    .Select(message => new DeliveryTransition(message, next(message.Delivery?.Record)));
+                foreach (
+                    DeliveryTransition[] some in found
+                        .Take((int)Math.Min(SegmentName.Size, max - done - last.Length))
+                        .Chunk(DeliveryWriter.MaxPerWrite)
+                )
+                {
+                    await MoveAsync(last);
+                    last = some;
+                }
+            }
+
+            if (!await FinishAsync(tree, last, done + last.Length, record, cancellationToken))
+            {
+                // A message in the last chunk was changed concurrently. Apply the others individually, and then write the record alone.
+                await MoveAsync(last);
+                last = [];
+                await FinishAsync(tree, last, done, record, cancellationToken);
+            }
+
+            return done + last.Length;
+        }
+        catch (CoordinationException e) when (done > 0 && e is StoreUnavailableException or DrainingException)
+        {
+            // StoreUnavailableException would mean that nothing was changed, but a write has already happened.
+            throw new EffectUnknownException(
+                $"At least {done} messages were changed before the failure. Send the request again to change the rest.",
+                e
+            );
+        }
+
+        // If the chunk conflicts, apply its transitions one at a time, counting each in case a later one throws.
+        async Task MoveAsync(DeliveryTransition[] some)
+        {
+            if (some.Length == 0 || await deliveries.TryCommitAsync(tree, some, cancellationToken))
+            {
+                done += some.Length;
+                return;
+            }
+
+            foreach (DeliveryTransition move in some)
+            {
+                done += await deliveries.TryCommitAsync(tree, [move], cancellationToken) ? 1 : 0;
+            }
+        }
+    }
+
+    /// <summary>Commits the last transitions together with the idempotency record, after which a retry changes nothing.</summary>
+    /// <returns>False if one of the messages was changed concurrently.</returns>
+    private async Task<bool> FinishAsync(
+        QueueTree tree,
+        DeliveryTransition[] last,
+        long count,
+        IdempotencyRecord? record,
+        CancellationToken cancellationToken
+    )
+    {
+        if (last.Length == 0 && record is null)
+        {
+            return true;
+        }
+
+        byte[] outcome = QueueOutcome.Of([string.Create(CultureInfo.InvariantCulture, $"{count}")]);
+        CommitResult result = await deliveries.CommitAsync(
+            tree,
+            last,
+            write => record?.AddTo(write, outcome),
+            null,
+            pipelines.NewDeadline(),
+            cancellationToken
+        );
+        // If the idempotency record already existed, the caller discards this result and replays the recorded one.
+        return result.Committed || result.Part is not null;
+    }
+
+    /// <summary>The messages of a segment that are in one of the states, in delivery order.</summary>
+    private async Task<IReadOnlyList<ReadyMessage>> FindAsync(
+        QueueReader reader,
+        QueueTree tree,
+        SegmentName segment,
+        MessageState[] states,
+        CancellationToken cancellationToken
+    )
+    {
+        SegmentContent content = await reader.ReadAsync(segment, cancellationToken);
+        long now = await ttls.ObserveAsync(tree, content.On(QueueFolder.Messages), cancellationToken);
+        MessageName[] names = [.. states.SelectMany(state => content.Live(state, now)).Distinct().OrderBy(name => name.Number)];
+        IReadOnlyList<ReadyMessage> messages = await reader.WithDeliveriesAsync(names, cancellationToken);
+        return [.. messages.Where(message => states.Contains(DeliveryRecord.StateOf(message.Delivery?.Record)))];
+    }
+}

@@ -1,0 +1,192 @@
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Administration;
+
+/// <summary>An operator's changes to one message: a new delay, a new priority, or deletion.</summary>
+internal sealed class MessageChanges(
+    QueueTransactions transactions,
+    DeliveryWriter deliveries,
+    QueueWriter writer,
+    TtlTimers ttls,
+    StoreReader store,
+    BatchedReads reads,
+    SharedClock sharedClock
+)
+{
+    /// <summary>Changes the delay or the priority of a message that is not leased. A null argument keeps the current value.</summary>
+    /// <returns>The result, and the message's id afterwards. A new priority gives the message a new id.</returns>
+    internal Task<(MessageChange Change, string MessageId)> ChangeAsync(
+        LocalQueue queue,
+        string messageId,
+        TimeSpan? delay,
+        int? priority,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        // A new priority needs a new message number, which comes from the tail.
+        return priority is null
+            ? transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken)
+            : transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<(MessageChange, string)>> PlanAsync()
+        {
+            if (await FindAsync(queue.Cache, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
+            {
+                return new((MessageChange.NotFound, messageId));
+            }
+
+            DeliveryRecord before = message.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned };
+            if (before.State == DeliveryState.Leased)
+            {
+                return new((MessageChange.Leased, messageId));
+            }
+
+            DeliveryRecord after = await WithDelayAsync(before, delay, cancellationToken);
+            if (priority is { } newPriority && newPriority != message.Name.Priority)
+            {
+                return await PlanNewPriorityAsync(queue.Cache, tail, message, newPriority, after, record, deadline);
+            }
+
+            if (message.Delivery is null && after.State == DeliveryState.Returned)
+            {
+                // The message is already ready.
+                return new((MessageChange.Done, messageId));
+            }
+
+            return deliveries.Plan((MessageChange.Done, messageId), tail.Tree, [new DeliveryTransition(message, after)], write =>
+                record?.AddTo(write, QueueOutcome.Of([messageId]))
+            );
+        }
+    }
+
+    /// <summary>Deletes a message. A leased message is deleted only if <paramref name="isForced"/> is true.</summary>
+    internal Task<MessageChange> RemoveAsync(
+        LocalQueue queue,
+        string messageId,
+        bool isForced,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<MessageChange>> PlanAsync()
+        {
+            if (await FindAsync(queue.Cache, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
+            {
+                return new(MessageChange.NotFound);
+            }
+
+            if (message.Delivery is { Record.State: DeliveryState.Leased } && !isForced)
+            {
+                return new(MessageChange.Leased);
+            }
+
+            return deliveries.Plan(MessageChange.Done, tail.Tree, [new DeliveryTransition(message, null)], write =>
+                record?.AddTo(write, QueueOutcome.Of([]))
+            );
+        }
+    }
+
+    /// <returns>Null if the message does not exist, or if its TTL has expired and it is not leased.</returns>
+    private async Task<(VersionedTail Tail, ReadyMessage Message)?> FindAsync(CachedQueue queue, string messageId, Deadline deadline)
+    {
+        if (await queue.FindAsync(deadline) is not { } tail || DeliveryId.MessageOf(tail.Tree.Incarnation, messageId) is not { } name)
+        {
+            return null;
+        }
+
+        (bool exists, VersionedDelivery? delivery) = await store.ReadAsync(
+            async (client, token) =>
+            {
+                Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
+                IEnumerable<VersionedDelivery> found = await new QueueReader(reads, client, tail.Tree).ReadDeliveriesAsync([name], token);
+                return (await message is not null, found.SingleOrDefault());
+            },
+            deadline
+        );
+        long now = await ttls.ObserveAsync(tail.Tree, [name], CancellationToken.None);
+        bool hasExpired = name.HasExpired(now) && delivery?.Record.State != DeliveryState.Leased;
+        return exists && !hasExpired ? (tail, new ReadyMessage(name, delivery)) : null;
+    }
+
+    private async Task<DeliveryRecord> WithDelayAsync(DeliveryRecord before, TimeSpan? delay, CancellationToken cancellationToken)
+    {
+        if (delay == TimeSpan.Zero)
+        {
+            return before.Restarted(TimeSpan.Zero, now: 0);
+        }
+
+        if (delay is null && before.State != DeliveryState.Delayed)
+        {
+            return before;
+        }
+
+        await sharedClock.KnownAsync(cancellationToken);
+        long now = sharedClock.Latest;
+        return before.Restarted(delay ?? TimeSpan.FromMilliseconds(Math.Max(1, before.DueAt - now)), now);
+    }
+
+    /// <summary>The priority is part of a message's immutable name, so a copy with the same body and history replaces the message.</summary>
+    private async Task<QueuePlan<(MessageChange, string)>> PlanNewPriorityAsync(
+        CachedQueue queue,
+        VersionedTail tail,
+        ReadyMessage message,
+        int priority,
+        DeliveryRecord delivery,
+        IdempotencyRecord? record,
+        Deadline deadline
+    )
+    {
+        QueueTree tree = tail.Tree;
+        NodeData?[] body = await store.ReadAsync(
+            (client, token) => reads.GetBodiesAsync(client, [tree.Message(message.Name)], token),
+            deadline
+        );
+        long[] next = [.. tail.Record.Next];
+        MessageName name = message.Name with { Priority = priority, Number = next[priority]++, Nonce = MessageName.NewNonce() };
+        string id = DeliveryId.MessageId(tree.Incarnation, name);
+
+        // A deduplication key knows only the message's first id. The forwarding znode leads from that id to the current one.
+        string firstId = delivery.FirstId ?? DeliveryId.MessageId(tree.Incarnation, message.Name);
+        string forwardingPath = Deduplication.PathOfMoved(tree, firstId);
+        DeliveryTransition[] transitions = [new(message, null), new(name, null, delivery with { FirstId = firstId })];
+        VersionedTail after = null!;
+        return new(
+            (MessageChange.Done, id),
+            write =>
+            {
+                after = writer.AddTail(write, tree, tail, tail.Record with { Next = next });
+                writer.AddCreation(write, tree.Message(name), body[0]?.Data ?? default);
+                deliveries.AddTo(write, tree, transitions);
+                if (delivery.FirstId is null)
+                {
+                    writer.AddCreation(write, forwardingPath, Deduplication.DataOf(id, expiresAt: 0));
+                }
+                else
+                {
+                    write.Touch(forwardingPath, Deduplication.DataOf(id, expiresAt: 0));
+                }
+
+                record?.AddTo(write, QueueOutcome.Of([id]));
+            },
+            written =>
+            {
+                queue.Update(after);
+                deliveries.OnCommitted(tree, transitions, written);
+            }
+        );
+    }
+}

@@ -1,0 +1,158 @@
+using LockService.Recipes.Queues.Cleanup;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Queues.Administration;
+
+/// <summary>Changes a queue as a whole: configures, pauses, resumes or deletes it.</summary>
+internal sealed class QueueChanges(
+    QueueTransactions transactions,
+    QueueWriter writer,
+    BacklogRemoval removal,
+    StoreReader store,
+    BatchedReads reads,
+    CoordinationOptions options
+)
+{
+    /// <summary>Replaces the settings, and creates the queue if it does not exist.</summary>
+    /// <returns>False if the condition did not hold.</returns>
+    internal Task<bool> SetAsync(
+        LocalQueue queue,
+        QueueSettings settings,
+        StateCondition condition,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<bool>> PlanAsync()
+        {
+            VersionedTail? before = await queue.Cache.FindAsync(deadline);
+            if (!condition.HoldsFor(before is not null, before?.Record.Settings.Version))
+            {
+                return new(false);
+            }
+
+            QueueTree tree = before?.Tree ?? QueueTree.New(options.Root, queue.Cache.Name);
+            VersionedTail after = null!;
+            return new(
+                true,
+                write =>
+                {
+                    after = writer.AddTail(write, tree, before, (before?.Record ?? new TailRecord()) with { Settings = settings });
+                    record?.AddTo(write, QueueOutcome.Of([]));
+                },
+                _ => queue.Cache.Update(after)
+            );
+        }
+    }
+
+    /// <summary>Pauses or resumes deliveries.</summary>
+    /// <remarks>
+    /// Every write that leases messages checks the version of <see cref="QueueTree.Pauses"/>. So an instance whose cached tail predates the
+    /// pause cannot deliver a message.
+    /// </remarks>
+    /// <returns>False if the queue does not exist.</returns>
+    internal Task<bool> PauseAsync(
+        LocalQueue queue,
+        bool pauses,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<bool>> PlanAsync()
+        {
+            if (await queue.Cache.FindAsync(deadline) is not { } before)
+            {
+                return new(false);
+            }
+
+            bool isChanged = before.Record.IsPaused != pauses;
+            TailRecord after = isChanged ? before.Record with { Pauses = before.Record.Pauses + 1 } : before.Record;
+            return new(
+                true,
+                write =>
+                {
+                    // An operator must be able to pause and resume in a full store.
+                    using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Exempt);
+                    write.SetData(before.Tree.Tail, after.ToBytes(), before.Version);
+                    if (isChanged)
+                    {
+                        write.SetData(before.Tree.Pauses, default, before.Record.Pauses);
+                    }
+
+                    record?.AddTo(write, QueueOutcome.Of([]));
+                },
+                _ => queue.Cache.Update(new VersionedTail(before.Tree, before.Version + 1, after))
+            );
+        }
+    }
+
+    /// <summary>Deletes the queue's pointer and tail, which ends its incarnation. Its messages are deleted in the background.</summary>
+    internal Task<RemoveResult> RemoveAsync(
+        LocalQueue queue,
+        StateCondition condition,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<RemoveResult>> PlanAsync()
+        {
+            if (await FindToRemoveAsync(queue.Cache, condition, deadline) is not { } tail)
+            {
+                return new(RemoveResult.NotFound);
+            }
+
+            if (!condition.HoldsFor(exists: true, tail.Record.Settings.Version))
+            {
+                return new(RemoveResult.ConditionFailed);
+            }
+
+            return new(
+                RemoveResult.Removed,
+                write =>
+                {
+                    // The tail's path is unique to this incarnation, so deleting it proves that the pointer has not been re-created.
+                    // Its version proves that the settings are unchanged.
+                    write.Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version);
+                    write.Delete(tail.Tree.Pointer, -1);
+                    write.Touch(tail.Tree.Pauses);
+                    record?.AddTo(write, QueueOutcome.Of([]));
+                },
+                written =>
+                {
+                    queue.Cache.Invalidate(tail);
+                    _ = removal.RunInBackgroundAsync(tail.Tree);
+                }
+            );
+        }
+    }
+
+    /// <summary>An unconditional removal does not need the content of the tail, so it also works if the tail is unreadable.</summary>
+    private async Task<VersionedTail?> FindToRemoveAsync(CachedQueue queue, StateCondition condition, Deadline deadline)
+    {
+        try
+        {
+            return await queue.FindAsync(deadline);
+        }
+        catch (WrongKindException) when (condition.IsNone)
+        {
+            var found = await store.ReadAsync(
+                (client, token) => QueueTree.FindAsync(reads, client, options.Root, queue.Name, latest: true, token),
+                deadline
+            );
+            return found is var (tree, tail) ? new VersionedTail(tree, tail.Stat.Version, new TailRecord()) : null;
+        }
+    }
+}

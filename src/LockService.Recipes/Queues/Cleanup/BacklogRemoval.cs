@@ -1,0 +1,65 @@
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Queues.Cleanup;
+
+/// <summary>
+/// Deletes the remaining znodes of a deleted queue, in writes of bounded size. Nothing can be added concurrently, because every write to a
+/// queue fails once the queue is deleted. The next sweep finishes an interrupted removal.
+/// </summary>
+internal sealed class BacklogRemoval(StoreReader store, CommitPipelines pipelines)
+{
+    private const int DeletedAtOnce = 100;
+
+    internal async Task RunInBackgroundAsync(QueueTree tree)
+    {
+        try
+        {
+            await RunAsync(tree, CancellationToken.None);
+        }
+        catch (CoordinationException)
+        {
+            // The next sweep finishes the removal.
+        }
+    }
+
+    internal async Task RunAsync(QueueTree tree, CancellationToken cancellationToken)
+    {
+        string[] folders = [.. Enum.GetValues<QueueFolder>().Select(tree.Folder), tree.Keys, tree.Groups];
+        foreach (string folder in folders)
+        {
+            foreach (string segment in await ChildrenAsync(folder, cancellationToken))
+            {
+                foreach (string[] nodes in (await ChildrenAsync(segment, cancellationToken)).Chunk(DeletedAtOnce))
+                {
+                    await DeleteAsync(tree, nodes, cancellationToken);
+                }
+
+                await DeleteAsync(tree, [segment], cancellationToken);
+            }
+        }
+
+        await DeleteAsync(tree, [.. folders, tree.Returns, tree.Backlog], cancellationToken);
+    }
+
+    private async Task<string[]> ChildrenAsync(string path, CancellationToken cancellationToken) =>
+        [.. (await store.GetNamesAsync(path, cancellationToken)).Select(name => $"{path}/{name}")];
+
+    /// <summary>Deletes znodes, skipping each one whose deletion fails.</summary>
+    private async Task DeleteAsync(QueueTree tree, string[] paths, CancellationToken cancellationToken)
+    {
+        while (paths.Length > 0)
+        {
+            var write = new AtomicWrite(tree.Backlog);
+            Array.ForEach(paths, path => write.Delete(path, -1));
+            CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
+            if (result.Committed)
+            {
+                return;
+            }
+
+            paths = [.. paths.Where((_, i) => i != result.FailedIndex)];
+        }
+    }
+}

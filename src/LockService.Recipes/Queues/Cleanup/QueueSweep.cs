@@ -1,0 +1,230 @@
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Cleanup;
+
+/// <summary>
+/// The periodic maintenance of all queues. It tracks the leases and delays that a crashed instance has left behind, which would otherwise
+/// never end. It also deletes expired messages, expired deduplication keys, finished segments and the remains of deleted queues.
+/// </summary>
+internal sealed class QueueSweep(
+    DeliveryWriter deliveries,
+    BacklogRemoval removal,
+    DelayTimers delays,
+    TtlTimers ttls,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    LeaseObserver leases,
+    SharedClock sharedClock,
+    CoordinationOptions options
+)
+{
+    /// <summary>The number of delivery znodes to read in one request.</summary>
+    private const int ReadAtOnce = 500;
+
+    /// <summary>The number of deduplication keys to check and delete in one write.</summary>
+    private const int RemovedAtOnce = 50;
+
+    /// <summary>How many segments per queue one sweep inspects for expired messages and changed delays.</summary>
+    private const int SegmentsPerSweep = 20;
+
+    /// <summary>
+    /// Added to a delay that is taken over from another instance, whose shared clock may have lagged when the delay started.
+    /// </summary>
+    private const long MarginMs = 1_000;
+
+    /// <summary>The number of sweeps so far, which selects the segments to inspect in rotation.</summary>
+    private int _sweeps;
+
+    /// <returns>The permanent errors, such as ACL denials, that made the sweep skip a queue.</returns>
+    internal async Task<SweepErrors> SweepAsync(CancellationToken cancellationToken)
+    {
+        var errors = new SweepErrors();
+        foreach (string incarnation in await store.GetNamesAsync(QueueTree.Backlogs(options.Root), cancellationToken))
+        {
+            var tree = new QueueTree(options.Root, "", incarnation);
+            await errors.TryAsync(tree.Backlog, () => SweepAsync(tree, cancellationToken));
+        }
+
+        _sweeps = (_sweeps + 1) & int.MaxValue;
+        return errors;
+    }
+
+    private async Task SweepAsync(QueueTree tree, CancellationToken cancellationToken)
+    {
+        if (await store.ReadAsync((client, token) => client.GetDataAsync(tree.Tail, token), cancellationToken) is not { } tail)
+        {
+            await removal.RunAsync(tree, cancellationToken);
+            return;
+        }
+
+        SegmentName[] delivered = await QueueReader.RunAsync(
+            store,
+            reads,
+            tree,
+            (reader, token) => reader.ListAsync(QueueFolder.Deliveries, token),
+            cancellationToken
+        );
+        SegmentName[] reread = SegmentsToInspect(delivered);
+        foreach (SegmentName segment in delivered)
+        {
+            await TrackDeliveriesAsync(tree, segment, reread.Contains(segment), cancellationToken);
+        }
+
+        SegmentName[] segments = await QueueReader.RunAsync(
+            store,
+            reads,
+            tree,
+            (reader, token) => reader.ListAsync(QueueFolder.Messages, token),
+            cancellationToken
+        );
+        if (TailRecord.TryParse(tail.Data) is { } record)
+        {
+            foreach (SegmentName segment in record.HasTtl ? SegmentsToInspect(segments) : [])
+            {
+                await ttls.ExpireNowAsync(tree, segment, cancellationToken);
+            }
+
+            SegmentName[] full = [.. segments.Where(segment => segment.End <= record.Next[segment.Priority])];
+            await RemoveFinishedAsync(tree, full, cancellationToken);
+        }
+
+        await RemoveKeysAsync(tree, cancellationToken);
+    }
+
+    /// <summary>The segments that this sweep inspects.</summary>
+    private SegmentName[] SegmentsToInspect(SegmentName[] segments) =>
+        segments.Length == 0
+            ? []
+            : segments.Chunk(SegmentsPerSweep).ElementAt(_sweeps % ((segments.Length + SegmentsPerSweep - 1) / SegmentsPerSweep));
+
+    /// <summary>Starts tracking the leases and delays of a segment that this instance does not track yet.</summary>
+    /// <param name="tree">The queue.</param>
+    /// <param name="segment">The segment to inspect.</param>
+    /// <param name="rereadsTracked">
+    /// Whether to re-read tracked delays too, because an instance that has since crashed may have changed them.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    private async Task TrackDeliveriesAsync(QueueTree tree, SegmentName segment, bool rereadsTracked, CancellationToken cancellationToken)
+    {
+        SegmentContent content = await QueueReader.RunAsync(
+            store,
+            reads,
+            tree,
+            (reader, token) => reader.ReadAsync(segment, token),
+            cancellationToken
+        );
+        // Check the tracker that matches the current state. The other tracker may hold an outdated entry for the same message.
+        IEnumerable<MessageName> untimed = content
+            .On(QueueFolder.Deliveries)
+            .Except(content.On(QueueFolder.Returned))
+            .Except(content.On(QueueFolder.Dead))
+            .Where(name =>
+                content.On(QueueFolder.Delayed).Contains(name)
+                    ? rereadsTracked || !delays.Contains(tree.Delivery(name))
+                    : !leases.IsObserved(tree.Delivery(name))
+            );
+        foreach (MessageName[] names in untimed.Chunk(ReadAtOnce))
+        {
+            IEnumerable<VersionedDelivery> found = await QueueReader.RunAsync(
+                store,
+                reads,
+                tree,
+                (reader, token) => reader.ReadDeliveriesAsync(names, token),
+                cancellationToken
+            );
+            foreach ((MessageName name, int version, DeliveryRecord record) in found)
+            {
+                if (record.State == DeliveryState.Leased)
+                {
+                    deliveries.Observe(tree.Delivery(name), version, record);
+                }
+                else if (record.State == DeliveryState.Delayed && sharedClock.IsKnown)
+                {
+                    long left = Math.Clamp(record.DueAt + MarginMs - sharedClock.Now, 0, record.LeaseMs);
+                    delays.Add(tree.Delivery(name), version, TimeSpan.FromMilliseconds(left));
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Deletes empty segments. All their numbers have been assigned, and a delivery or marker requires its message, so nothing can be added
+    /// to them again.
+    /// </summary>
+    private async Task RemoveFinishedAsync(QueueTree tree, SegmentName[] segments, CancellationToken cancellationToken)
+    {
+        SegmentSizes sizes = await QueueReader.RunAsync(
+            store,
+            reads,
+            tree,
+            (reader, token) => reader.ReadSizesAsync(segments, token),
+            cancellationToken
+        );
+        foreach (SegmentName segment in segments)
+        {
+            QueueFolder[] directories = [.. sizes.Directories(segment)];
+            if (Array.TrueForAll(directories, folder => sizes.Of(folder, segment) == 0))
+            {
+                await DeleteAsync(tree, directories.Select(folder => (tree.Segment(folder, segment), -1)), cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>Deletes expired deduplication keys.</summary>
+    private async Task RemoveKeysAsync(QueueTree tree, CancellationToken cancellationToken)
+    {
+        foreach (string shard in await store.GetNamesAsync(tree.Keys, cancellationToken))
+        {
+            string parent = $"{tree.Keys}/{shard}";
+            foreach (string[] names in (await store.GetNamesAsync(parent, cancellationToken)).Chunk(RemovedAtOnce))
+            {
+                string[] paths = [.. names.Select(name => $"{parent}/{name}")];
+                List<(string, int)> outdated = await store.ReadAsync(
+                    (client, token) => FindOutdatedAsync(client, tree, paths, token),
+                    cancellationToken
+                );
+                await DeleteAsync(tree, outdated, cancellationToken);
+            }
+        }
+    }
+
+    private async Task<List<(string Path, int Version)>> FindOutdatedAsync(
+        ZooKeeperClient client,
+        QueueTree tree,
+        string[] paths,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeData?[] keys = await reads.GetDataAsync(client, paths, latest: false, cancellationToken);
+        var reader = new QueueReader(reads, client, tree);
+        bool[] hold = await Task.WhenAll(
+            keys.Select(async key => key is null || await reader.HolderAsync(key, sharedClock.Now, cancellationToken) is not null)
+        );
+        return [.. paths.Index().Where(path => !hold[path.Index]).Select(path => (path.Item, keys[path.Index]!.Stat.Version))];
+    }
+
+    /// <summary>Deletes znodes atomically. If one was used in the meantime, the write fails and the next sweep tries again.</summary>
+    private async Task DeleteAsync(QueueTree tree, IEnumerable<(string Path, int Version)> nodes, CancellationToken cancellationToken)
+    {
+        AtomicWrite write = tree.NewWrite();
+        foreach ((string path, int version) in nodes)
+        {
+            write.Delete(path, version);
+        }
+
+        if (write.Operations.Count > 1)
+        {
+            await pipelines.CommitAsync(write, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Deliveries;
+
+/// <summary>Acknowledges messages in a transaction on several resources.</summary>
+/// <remarks><paramref name="find"/> reads the deliveries whose leases are still held, and returns null if the queue does not exist.</remarks>
+internal sealed class AckParticipant(
+    CachedQueue queue,
+    QueueWriter writer,
+    DeliveryWriter deliveries,
+    Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)?>> find
+) : TransactionParticipant($"{queue.Pointer}/leases")
+{
+    private readonly List<DeliveryTransition> _transitions = [];
+    private (QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)? _found;
+
+    internal override bool IsUsed => _transitions.Count > 0;
+
+    /// <summary>Stages the deletion of leased messages.</summary>
+    /// <returns>False if one of the leases has ended.</returns>
+    internal bool TryAck(IReadOnlyList<string> leaseIds)
+    {
+        foreach (string leaseId in leaseIds)
+        {
+            if (
+                DeliveryId.Parse(leaseId) is not { } id
+                || _found?.Held.TryGetValue(id, out VersionedDelivery? held) != true
+                || _transitions.Exists(transition => transition.Name == held!.Name)
+            )
+            {
+                return false;
+            }
+
+            _transitions.Add(new DeliveryTransition(held!, null));
+        }
+
+        return true;
+    }
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        _transitions.Clear();
+        _found = await find(deadline);
+    }
+
+    internal override void AddTo(AtomicWrite write)
+    {
+        write.Check(_found!.Value.Tree.Tail, -1);
+        deliveries.AddTo(write, _found.Value.Tree, _transitions);
+    }
+
+    internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
+    {
+        writer.TryCorrectDirectories(write, rejection);
+        return Task.CompletedTask;
+    }
+
+    internal override void OnCommitted(CommitResult written) => deliveries.OnCommitted(_found!.Value.Tree, _transitions, written);
+}

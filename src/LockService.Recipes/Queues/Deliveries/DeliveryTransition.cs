@@ -1,0 +1,35 @@
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Deliveries;
+
+/// <summary>A change of one message's state.</summary>
+/// <param name="Name">The message.</param>
+/// <param name="Before">The delivery record before the change; null if the message has never been leased or delayed.</param>
+/// <param name="To">The delivery record after the change; null to delete the message.</param>
+internal readonly record struct DeliveryTransition(MessageName Name, VersionedDelivery? Before, DeliveryRecord? To)
+{
+    internal DeliveryTransition(ReadyMessage ready, DeliveryRecord? to)
+        : this(ready.Name, ready.Delivery, to) { }
+
+    internal DeliveryTransition(VersionedDelivery seen, DeliveryRecord? to)
+        : this(seen.Name, seen, to) { }
+
+    /// <summary>The delivery after the change. Not valid for a deletion.</summary>
+    internal VersionedDelivery After => new(Name, Before is { } before ? before.Version + 1 : 0, To!);
+
+    /// <summary>Whether the message starts to block the other messages of its group.</summary>
+    internal bool TakesGroup => To is { LeadsGroup: true } && Before is not { Record.LeadsGroup: true };
+
+    /// <summary>Whether the message stops blocking its group.</summary>
+    internal bool FreesGroup => To is not { LeadsGroup: true } && Before is { Record.LeadsGroup: true };
+
+    /// <summary>Whether a message becomes ready: this one, or the next one in its group.</summary>
+    internal bool MakesReady => FreesGroup || To is { State: DeliveryState.Returned };
+
+    /// <summary>
+    /// Returns this transition, or the deletion of the message if its TTL has expired and it would not be leased afterwards.
+    /// </summary>
+    internal DeliveryTransition OrRemovalIfExpired(long now) =>
+        Name.HasExpired(now) && To is not { State: DeliveryState.Leased } ? this with { To = null } : this;
+}

@@ -1,0 +1,194 @@
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Deliveries;
+
+/// <summary>A consumer's operations on its leased messages: ack, nack and extend.</summary>
+/// <remarks>
+/// All leases of a request that are still held change in one write, and the others are reported as lost. The first attempt trusts the
+/// deliveries that this instance has cached, because the write checks their versions. A lease is reported as lost only after a read.
+/// </remarks>
+internal sealed class LeaseOperations(
+    QueueTransactions transactions,
+    DeliveryWriter deliveries,
+    QueueWriter writer,
+    StoreReader store,
+    BatchedReads reads,
+    LeaseObserver leases,
+    SharedClock sharedClock
+)
+{
+    /// <summary>Replaces the delivery record of each leased message with <paramref name="next"/>, or deletes the message if that is null.</summary>
+    /// <returns>The leases that had already ended, in the order given.</returns>
+    internal Task<IReadOnlyList<string>> ChangeAsync(
+        LocalQueue queue,
+        IReadOnlyList<string> leaseIds,
+        Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
+        bool isExtension,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        DeliveryId[] wanted = Parse(leaseIds);
+        int attempts = 0;
+        return transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken);
+
+        async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync()
+        {
+            bool useCache = ++attempts == 1;
+            if (await FindAsync(queue.Cache, wanted, useCache, deadline) is not { } tail)
+            {
+                return new(leaseIds);
+            }
+
+            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
+            if (isExtension && held.Keys.Any(id => id.Message.ExpiresAt != 0))
+            {
+                // An unsynchronized clock reads 0, at which no message has expired.
+                await sharedClock.KnownAsync(cancellationToken);
+                held = held.Where(lease => !lease.Key.Message.HasExpired(sharedClock.Now)).ToDictionary();
+            }
+
+            IReadOnlyList<string> lost = [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !held.ContainsKey(id))];
+            if (held.Count == 0)
+            {
+                return new(lost);
+            }
+
+            long now = sharedClock.Now;
+            DeliveryTransition[] transitions =
+            [
+                .. held.Values.Select(delivery =>
+                    new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
+                ),
+            ];
+            return deliveries.Plan(lost, tail.Tree, transitions, write => record?.AddTo(write, QueueOutcome.Of(lost)));
+        }
+    }
+
+    /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
+    internal AckParticipant NewParticipant(CachedQueue queue, IReadOnlyList<string> leaseIds) =>
+        new(queue, writer, deliveries, async deadline =>
+        {
+            DeliveryId[] wanted = Parse(leaseIds);
+            VersionedTail? tail = await FindAsync(queue, wanted, useCache: false, deadline);
+            return tail is null ? null : (tail.Tree, await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline));
+        });
+
+    /// <summary>
+    /// Replays a dequeue for a retry with the same idempotency key: the same messages with the same leases. The client counts the leases
+    /// from its retry, so they are extended first. Leases that have ended are left out.
+    /// </summary>
+    internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
+        LocalQueue queue,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan lease,
+        Deadline deadline
+    )
+    {
+        // The client may have received the first response and extended a lease since, so a lease is never shortened.
+        IReadOnlyList<string> lost = await ChangeAsync(
+            queue,
+            leaseIds,
+            (record, _) => record with { LeaseMs = Math.Max(record.LeaseMs, (long)lease.TotalMilliseconds) },
+            isExtension: true,
+            record: null,
+            deadline,
+            CancellationToken.None
+        );
+        DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
+        if (held.Length == 0 || queue.Cache.Tail is not { } tail)
+        {
+            return [];
+        }
+
+        var batch = new ReadBatch();
+        Array.ForEach(held, id => batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message)));
+        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline);
+        var messages = new List<LeasedMessage>();
+        for (int i = 0; i < held.Length; i++)
+        {
+            if (read.Data(2 * i) is { } message && VersionedDelivery.From(held[i].Message, read.Data((2 * i) + 1)) is { } delivery)
+            {
+                messages.Add(LeasedMessage.Of(held[i], MessageContent.Of(held[i].Message, message), delivery.Record.DeliveryCount, lease));
+            }
+        }
+
+        return messages;
+    }
+
+    private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>
+        [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
+
+    /// <summary>
+    /// Finds the leases that are still valid. With <c>useCache</c>, tracked leases are not read; the write's version check validates them.
+    /// </summary>
+    private async Task<IReadOnlyDictionary<DeliveryId, VersionedDelivery>> FindHeldAsync(
+        QueueTree tree,
+        IReadOnlyList<DeliveryId> wanted,
+        bool useCache,
+        Deadline deadline
+    )
+    {
+        var held = new Dictionary<DeliveryId, VersionedDelivery>();
+        var unknown = new List<DeliveryId>();
+        foreach (DeliveryId id in wanted.Where(id => id.Incarnation == tree.Incarnation))
+        {
+            if (
+                useCache
+                && leases.Known(tree.Delivery(id.Message)) is { Content: DeliveryRecord record } known
+                && record.Secret == id.Secret
+            )
+            {
+                held.Add(id, new VersionedDelivery(id.Message, known.Version, record));
+            }
+            else
+            {
+                unknown.Add(id);
+            }
+        }
+
+        if (unknown.Count > 0)
+        {
+            NodeData?[] found = await store.ReadAsync(
+                (client, token) => reads.GetDataAsync(client, [.. unknown.Select(id => tree.Delivery(id.Message))], latest: true, token),
+                deadline
+            );
+            foreach ((DeliveryId id, NodeData? node) in unknown.Zip(found))
+            {
+                if (
+                    VersionedDelivery.From(id.Message, node) is { Record.State: DeliveryState.Leased } delivery
+                    && delivery.Record.Secret == id.Secret
+                )
+                {
+                    held.Add(id, delivery);
+                }
+            }
+        }
+
+        return held;
+    }
+
+    /// <summary>
+    /// Finds the queue's tail. With <c>useCache</c>, a cached tail of the leases' incarnation is not re-read; the write checks that it
+    /// exists.
+    /// </summary>
+    private static async Task<VersionedTail?> FindAsync(CachedQueue queue, DeliveryId[] wanted, bool useCache, Deadline deadline)
+    {
+        if (wanted.Length == 0)
+        {
+            return null;
+        }
+
+        return useCache && queue.Tail is { } known && Array.Exists(wanted, id => id.Incarnation == known.Tree.Incarnation)
+            ? known
+            : await queue.FindAsync(deadline);
+    }
+}

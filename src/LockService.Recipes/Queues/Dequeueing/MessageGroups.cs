@@ -1,0 +1,82 @@
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>
+/// Orders the ready messages of message groups for a <see cref="ReadyWindow"/>: it offers one message per group and holds back the others.
+/// This only avoids conflicts. The group's znode (<see cref="QueueTree.Group"/>) enforces the rule. Not thread-safe.
+/// </summary>
+internal sealed class MessageGroups
+{
+    /// <summary>
+    /// The limit on held-back messages. Beyond it no further segments are loaded, so that a long queue with few groups cannot exhaust the
+    /// memory.
+    /// </summary>
+    private const int MaxWaiting = 10_000;
+
+    private static readonly Comparer<MessageName> s_order = Comparer<MessageName>.Create(
+        (one, other) => one.Priority != other.Priority ? other.Priority.CompareTo(one.Priority) : one.Number.CompareTo(other.Number)
+    );
+
+    /// <summary>
+    /// The held-back messages of each blocked group. A group is blocked while one of its messages is offered, leased or delayed.
+    /// </summary>
+    private readonly Dictionary<string, SortedDictionary<MessageName, ReadyMessage>> _waiting = [];
+
+    private int _count;
+
+    /// <summary>Whether the limit on held-back messages is reached.</summary>
+    internal bool IsFull => _count >= MaxWaiting;
+
+    /// <summary>Registers a ready message.</summary>
+    /// <returns>True if the message may be offered now; false if it is held back.</returns>
+    internal bool IsNext(ReadyMessage message)
+    {
+        if (message.Name.Group is not { } group)
+        {
+            return true;
+        }
+
+        bool isFirst = _waiting.TryAdd(group, new(s_order));
+        if (isFirst || message.LeadsGroup)
+        {
+            return true;
+        }
+
+        _count += _waiting[group].TryAdd(message.Name, message) ? 1 : 0;
+        return false;
+    }
+
+    /// <summary>Whether the message has no group, or its group is known to be blocked.</summary>
+    internal bool Knows(MessageName name) => name.Group is not { } group || _waiting.ContainsKey(group);
+
+    /// <summary>Marks a message's group as blocked by a message that is leased or delayed.</summary>
+    internal void Occupy(MessageName name) => _waiting.TryAdd(name.Group!, new(s_order));
+
+    /// <summary>Records that a message no longer blocks its group.</summary>
+    /// <returns>The next message of the group; null if none is held back.</returns>
+    internal ReadyMessage? End(MessageName name)
+    {
+        if (
+            name.Group is not { } group
+            || !_waiting.TryGetValue(group, out SortedDictionary<MessageName, ReadyMessage>? others)
+            || others.Count == 0
+        )
+        {
+            _waiting.Remove(name.Group ?? "");
+            return null;
+        }
+
+        ReadyMessage next = others.First().Value;
+        others.Remove(next.Name);
+        _count--;
+        return next;
+    }
+
+    internal void Clear()
+    {
+        _waiting.Clear();
+        _count = 0;
+    }
+}

@@ -1,0 +1,232 @@
+using System.Diagnostics;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Telemetry;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Telemetry;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>Leases messages in one transaction and completes the dequeue requests that they were assigned to.</summary>
+internal sealed class MessageLeaser(
+    DeliveryWriter deliveries,
+    StoreReader store,
+    BatchedReads reads,
+    CommitPipelines pipelines,
+    SharedClock sharedClock,
+    QueueMetrics metrics
+)
+{
+    /// <summary>
+    /// The limit on the bytes of bodies in one response. Further messages are returned to the queue; the first is always delivered.
+    /// </summary>
+    private const long MaxResponseBytes = 4 * 1024 * 1024;
+
+    /// <summary>Leases the messages. If <paramref name="endsTurn"/> is true, the write also ends the other instances' pause.</summary>
+    /// <returns>The result, and the zxid if the write was committed.</returns>
+    internal async Task<(LeasingResult Result, long Zxid)> TryLeaseAsync(VersionedTail tail, List<TakenMessage> taken, bool endsTurn)
+    {
+        QueueTree tree = tail.Tree;
+        using Activity? activity = Tracing.StartShared("lease", taken.Select(message => message.For.Caller).Distinct());
+        // Bodies are immutable, so they can be read while the leases are being committed.
+        Task<Contents> reading = ReadAsync(tree, taken);
+        CommitResult result;
+        try
+        {
+            result = await deliveries.CommitAsync(
+                tree,
+                [.. taken.Select(message => new DeliveryTransition(message.Seen, message.Record))],
+                write =>
+                {
+                    AddRecords(write, taken);
+                    if (endsTurn)
+                    {
+                        new TurnNotice(TimeSpan.Zero, TimeSpan.Zero).AddTo(write, tree);
+                    }
+                },
+                onLateCommit: committed => _ = GiveBackAsync(tree, taken.Where(HasNoIdempotencyKey)),
+                pipelines.NewDeadline(),
+                CancellationToken.None,
+                tail.Record.Pauses
+            );
+        }
+        catch (QuotaExceededException e) when (taken.Exists(message => message.For.Account == e.Account))
+        {
+            // The consumers of other accounts stay in the loop and get the messages.
+            taken.FindAll(message => message.For.Account == e.Account).ForEach(message => message.For.TrySetException(e));
+            return (LeasingResult.Failed, 0);
+        }
+        catch (CoordinationException e)
+        {
+            // Requests that were assigned no message keep waiting.
+            taken.ForEach(message => message.For.TrySetException(e));
+            return (LeasingResult.Failed, 0);
+        }
+
+        if (result.Committed)
+        {
+            HandOver(tree, taken, await reading);
+            return (LeasingResult.Leased, result.Zxid);
+        }
+
+        if (result.Part is not null && taken.Find(message => message.For.Record == result.Part) is { } repeated)
+        {
+            // The idempotency record already exists, so the request discards this result and replays the recorded one.
+            repeated.For.TrySetResult([]);
+            return (LeasingResult.Duplicate, 0);
+        }
+
+        return (LeasingResult.Conflict, 0);
+    }
+
+    private static void AddRecords(AtomicWrite write, List<TakenMessage> taken)
+    {
+        foreach (
+            IGrouping<PendingDequeue, TakenMessage> perRequest in taken
+                .Where(message => message.For.Record is not null)
+                .GroupBy(message => message.For)
+        )
+        {
+            perRequest.Key.Record!.AddTo(write, QueueOutcome.Of(perRequest.Select(message => message.Id.ToLeaseId())));
+        }
+    }
+
+    private async Task<Contents> ReadAsync(QueueTree tree, List<TakenMessage> taken)
+    {
+        var found = taken
+            .Where(message => message.Seen.Content is not null)
+            .ToDictionary(message => message.Seen.Name, message => message.Seen.Content!);
+        MessageName[] missing = [.. taken.Select(message => message.Seen.Name).Where(name => !found.ContainsKey(name))];
+        if (missing.Length == 0)
+        {
+            return new Contents(found, null);
+        }
+
+        try
+        {
+            NodeData?[] read = await store.ReadAsync(
+                (client, token) => reads.GetBodiesAsync(client, missing.Select(tree.Message), token),
+                CancellationToken.None
+            );
+            for (int i = 0; i < missing.Length; i++)
+            {
+                if (read[i] is { } node)
+                {
+                    found.Add(missing[i], MessageContent.Of(missing[i], node));
+                }
+            }
+
+            return new Contents(found, null);
+        }
+        catch (CoordinationException e)
+        {
+            return new Contents(found, e);
+        }
+    }
+
+    /// <summary>Completes the requests. Messages that cannot be delivered are returned to the queue.</summary>
+    private void HandOver(QueueTree tree, List<TakenMessage> taken, Contents contents)
+    {
+        if (contents.Failure is { } failure)
+        {
+            _ = GiveBackAsync(tree, taken.Where(HasNoIdempotencyKey));
+            taken.ForEach(message =>
+                message.For.TrySetException(
+                    HasNoIdempotencyKey(message)
+                        ? failure
+                        : new EffectUnknownException("The messages were leased, but could not be read in time.", failure)
+                )
+            );
+            return;
+        }
+
+        foreach (IGrouping<PendingDequeue, TakenMessage> perRequest in taken.GroupBy(message => message.For))
+        {
+            var messages = new List<LeasedMessage>();
+            var surplus = new List<TakenMessage>();
+            long bytes = 0;
+            foreach (TakenMessage message in perRequest)
+            {
+                // A body is missing only if the message was deleted concurrently, for example by an operator.
+                if (contents.Found.GetValueOrDefault(message.Seen.Name) is { } content)
+                {
+                    bytes += content.Body.Length;
+                    if (bytes > MaxResponseBytes && messages.Count > 0)
+                    {
+                        surplus.Add(message);
+                    }
+                    else
+                    {
+                        messages.Add(LeasedMessage.Of(message.Id, content, message.Record.DeliveryCount, message.For.Lease));
+                        metrics.Delivered(
+                            message.Record.DeliveryCount,
+                            TimeSpan.FromMilliseconds(sharedClock.WallMs - content.EnqueuedAtMs)
+                        );
+                    }
+                }
+            }
+
+            _ = GiveBackAsync(tree, perRequest.Key.TrySetResult(messages) ? surplus : perRequest.Where(HasNoIdempotencyKey));
+        }
+    }
+
+    /// <summary>
+    /// Returns undelivered messages to the queue without counting the delivery. If that fails, they return when their leases expire.
+    /// </summary>
+    private async Task GiveBackAsync(QueueTree tree, IEnumerable<TakenMessage> messages)
+    {
+        DeliveryTransition[] back =
+        [
+            .. from message in messages
+            let before = message.Seen.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned }
+            select new DeliveryTransition(
+                new DeliveryTransition(message.Seen, message.Record).After,
+                before with
+                {
+                    LeadsGroup = message.Record.LeadsGroup,
+                }
+            ),
+        ];
+        try
+        {
+            if (back.Length > 0)
+            {
+                await deliveries.TryCommitAsync(tree, back, CancellationToken.None);
+            }
+        }
+        catch (CoordinationException)
+        {
+            // The leases are tracked, so they will expire.
+        }
+    }
+
+    /// <summary>
+    /// Whether a failed request leaves its message undeliverable. With an idempotency key it does not, because a retry receives the same
+    /// lease.
+    /// </summary>
+    private static bool HasNoIdempotencyKey(TakenMessage message) => message.For.Record is null;
+
+    /// <summary>The contents of messages.</summary>
+    /// <param name="Found">The contents that were cached or read.</param>
+    /// <param name="Failure">The error that prevented reading the rest; null if there was none.</param>
+    private sealed record Contents(Dictionary<MessageName, MessageContent> Found, CoordinationException? Failure);
+}
+
+/// <summary>The result of an attempt to lease messages.</summary>
+internal enum LeasingResult
+{
+    /// <summary>The messages were leased and delivered.</summary>
+    Leased,
+
+    /// <summary>Nothing was written, because a message was leased or deleted concurrently, or the queue was paused or deleted.</summary>
+    Conflict,
+
+    /// <summary>Nothing was written, because one request is a retry of an applied request. That request has been completed.</summary>
+    Duplicate,
+
+    /// <summary>The affected requests have failed. Any messages that were leased nevertheless are returned to the queue.</summary>
+    Failed,
+}

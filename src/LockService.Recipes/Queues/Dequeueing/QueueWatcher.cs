@@ -1,0 +1,128 @@
+using System.Text.Json;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>
+/// Watches a queue for changes by other instances while this instance has dequeue requests. All requests share two watches: one on the tail
+/// and one on <see cref="QueueTree.Returns"/>. At most one watch loop runs at a time.
+/// </summary>
+/// <param name="queue">The queue.</param>
+/// <param name="store">Retries the reads.</param>
+/// <param name="clock">Times the pauses.</param>
+/// <param name="onRead">Called after every read with the queue's state, or null if the queue does not exist. No lock is held.</param>
+/// <param name="isWanted">Returns whether the queue must still be watched. No lock is held.</param>
+internal sealed class QueueWatcher(
+    CachedQueue queue,
+    StoreReader store,
+    TimeProvider clock,
+    Action<WatchedQueue?> onRead,
+    Func<bool> isWanted
+)
+{
+    /// <summary>The pause after a watch event, so that many changes of a busy queue share one read.</summary>
+    private static readonly TimeSpan s_debounce = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>How often the loop checks whether it is still needed.</summary>
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
+
+    private int _running;
+
+    /// <summary>Starts watching the queue. The <c>isWanted</c> callback must already return true.</summary>
+    /// <returns>False if the queue is already being watched.</returns>
+    internal bool Start()
+    {
+        if (Interlocked.Exchange(ref _running, 1) == 1)
+        {
+            return false;
+        }
+
+        _ = RunAsync();
+        return true;
+    }
+
+    private async Task RunAsync()
+    {
+        while (ShouldContinue())
+        {
+            List<Watch> watches = [];
+            try
+            {
+                (watches, WatchedQueue? seen) = await store.ReadAsync(WatchAsync, CancellationToken.None);
+                onRead(seen);
+                await WaitAsync(watches);
+                await Task.Delay(s_debounce, clock);
+            }
+            catch (Exception e) when (e is CoordinationException or ZooKeeperException or JsonException)
+            {
+                // The dequeue loop reads the queue too, and reports any lasting failure to the requests.
+                await Task.Delay(s_checkInterval, clock);
+            }
+            finally
+            {
+                watches.ForEach(watch => watch.Dispose());
+            }
+        }
+    }
+
+    private bool ShouldContinue()
+    {
+        if (isWanted())
+        {
+            return true;
+        }
+
+        Interlocked.Exchange(ref _running, 0);
+        // Check again to close a race: a request that arrived after the first check saw the loop as running and did not start another.
+        return isWanted() && Interlocked.Exchange(ref _running, 1) == 0;
+    }
+
+    private async Task WaitAsync(List<Watch> watches)
+    {
+        Task changed = watches.Count == 0 ? Task.CompletedTask : Task.WhenAny(watches.Select(watch => watch.Changed));
+        while (!changed.IsCompleted && isWanted())
+        {
+            await changed.WaitAsync(s_checkInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <returns>
+    /// The watches and the state. There are no watches if the queue was created or deleted during the read, which must then be repeated.
+    /// </returns>
+    private async Task<(List<Watch> Watches, WatchedQueue? Seen)> WatchAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        if ((queue.Tail ?? await queue.FindAsync(client, cancellationToken)) is not { } tail)
+        {
+            Watched<Stat?> creation = await client.WatchExistsAsync(queue.Pointer, cancellationToken);
+            if (creation.Value is null)
+            {
+                return ([creation.Watch], null);
+            }
+
+            // The queue was created between the two reads, so this watch would not fire.
+            creation.Watch.Dispose();
+            return ([], null);
+        }
+
+        Watched<NodeData>?[] watched = await Task.WhenAll(
+            client.WatchDataAsync(tail.Tree.Tail, cancellationToken),
+            client.WatchDataAsync(tail.Tree.Returns, cancellationToken)
+        );
+        List<Watch> watches = [.. watched.OfType<Watched<NodeData>>().Select(node => node.Watch)];
+        if (watched is [{ } tailNode, { } returns])
+        {
+            tail = new VersionedTail(tail.Tree, tailNode.Value.Stat.Version, TailRecord.Parse(tailNode.Value.Data));
+            queue.Update(tail);
+            return (watches, new WatchedQueue(client, tail, returns.Value));
+        }
+
+        watches.ForEach(watch => watch.Dispose());
+        queue.Invalidate(tail);
+        return ([], null);
+    }
+}
+
+/// <summary>What a <see cref="QueueWatcher"/> has read, and the session that it used.</summary>
+internal sealed record WatchedQueue(ZooKeeperClient Client, VersionedTail Tail, NodeData Returns);

@@ -1,0 +1,74 @@
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>Finds the next segment of a queue that has ready messages, with few reads however many segments lie in between.</summary>
+internal sealed class ReadySearch(QueueReader reader)
+{
+    /// <summary>Up to this many segments are read directly. With more, their sizes are checked first.</summary>
+    private const int Few = 2;
+
+    /// <summary>The number of segments whose sizes are read together.</summary>
+    private const int SizesAtOnce = 100;
+
+    /// <param name="priority">The priority.</param>
+    /// <param name="bound">The message number from which to search. Ready messages below it are already known.</param>
+    /// <param name="next">The tail's next message number.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>The ready messages of the segment found, and the new bound below which all ready messages are known.</returns>
+    internal async Task<(IReadOnlyList<ReadyMessage> Ready, long Bound)> FindNextAsync(
+        int priority,
+        long bound,
+        long next,
+        CancellationToken cancellationToken
+    )
+    {
+        SegmentName first = new MessageName(priority, bound, 0).Segment;
+        SegmentName last = new MessageName(priority, next - 1, 0).Segment;
+        IReadOnlyList<SegmentName> candidates =
+            last.Index - first.Index < Few
+                ? [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })]
+                : await FindFilledAsync(first, last, cancellationToken);
+        foreach (SegmentName segment in candidates)
+        {
+            IReadOnlyList<ReadyMessage> ready = await reader.ReadReadyAsync(segment, cancellationToken);
+            if (ready.Count > 0)
+            {
+                return (ready, Math.Max(Math.Min(segment.End, next), ready.Max(message => message.Name.Number) + 1));
+            }
+        }
+
+        return ([], candidates.Count == 0 ? next : Math.Min(candidates[^1].End, next));
+    }
+
+    /// <summary>
+    /// Uses the segment sizes to find the first segments with ready messages. The last segment is always a candidate, because concurrent
+    /// enqueues can make its sizes inconsistent.
+    /// </summary>
+    private async Task<IReadOnlyList<SegmentName>> FindFilledAsync(SegmentName first, SegmentName last, CancellationToken cancellationToken)
+    {
+        SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
+        foreach (
+            SegmentName[] chunk in segments
+                .Where(segment => segment.Priority == first.Priority && segment.Index >= first.Index)
+                .Chunk(SizesAtOnce)
+        )
+        {
+            SegmentSizes sizes = await reader.ReadSizesAsync(
+                chunk,
+                cancellationToken,
+                QueueFolder.Messages,
+                QueueFolder.Deliveries,
+                QueueFolder.Returned
+            );
+            SegmentName[] found = [.. chunk.Where(segment => sizes.Of(MessageState.Ready, segment) > 0 || segment.Index >= last.Index)];
+            if (found.Length > 0)
+            {
+                return found;
+            }
+        }
+
+        return [];
+    }
+}

@@ -1,0 +1,123 @@
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Enqueueing;
+
+/// <summary>Enforces a queue's maximum length without counting its messages on every enqueue.</summary>
+/// <remarks>
+/// The last count plus the messages enqueued since (known from the tail) is an upper bound of the length. The bound includes dead letters,
+/// because they can be redriven. Messages are counted again only when the bound would reject a request. The enqueue's version check on the
+/// tail proves that no other message was added in between.
+/// </remarks>
+internal sealed class QueueCapacity(CachedQueue queue, TtlTimers ttls, StoreReader store, BatchedReads reads, TimeProvider clock)
+{
+    /// <summary>How often the count is repeated because of concurrent enqueues, before the last count is accepted as it is.</summary>
+    private const int MaxCounts = 5;
+
+    private VersionedTail? _countedAt;
+    private long _count;
+
+    /// <summary>How many messages certainly fit, without counting again; at least 0.</summary>
+    internal long KnownCapacity(VersionedTail tail) =>
+        _countedAt?.Tree.Incarnation == tail.Tree.Incarnation ? Math.Max(0, Remaining(tail, _count)) : 0;
+
+    /// <summary>
+    /// Counts the messages. If there is no capacity for <paramref name="wanted"/> more, deletes expired ones and counts again.
+    /// </summary>
+    /// <returns>The tail that the count belongs to, and how many messages can be added now; null if there is no such queue.</returns>
+    internal async Task<(VersionedTail Tail, long Capacity)?> CountAsync(long wanted, Deadline deadline)
+    {
+        (VersionedTail Tail, long Capacity)? counted = await CountAsync(deadline);
+        if (counted is not (VersionedTail tail, long capacity) || capacity >= wanted || !tail.Record.HasTtl)
+        {
+            return counted;
+        }
+
+        return await DeleteExpiredAsync(tail.Tree, wanted - capacity, deadline) ? await CountAsync(deadline) : counted;
+    }
+
+    /// <summary>
+    /// Deletes expired messages from the head of each priority. The TTL timers normally do so first, unless their instance died.
+    /// </summary>
+    /// <returns>Whether any expired message was found.</returns>
+    private async Task<bool> DeleteExpiredAsync(QueueTree tree, long needed, Deadline deadline)
+    {
+        SegmentName[] filled = await store.ReadAsync(
+            async (client, token) =>
+            {
+                var reader = new QueueReader(reads, client, tree);
+                SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, token);
+                SegmentSizes sizes = await reader.ReadSizesAsync(segments, token, QueueFolder.Messages);
+                return Array.FindAll(segments, segment => sizes.Of(QueueFolder.Messages, segment) > 0);
+            },
+            deadline
+        );
+        long total = 0;
+        using var timeout = new CancellationTokenSource(deadline.Remaining(clock), clock);
+        try
+        {
+            foreach (IGrouping<int, SegmentName> priority in filled.GroupBy(segment => segment.Priority))
+            {
+                foreach (SegmentName segment in priority)
+                {
+                    int found = total < needed ? await ttls.ExpireNowAsync(tree, segment, timeout.Token) : 0;
+                    total += found;
+                    if (found == 0)
+                    {
+                        break;
+                    }
+                }
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or EffectUnknownException)
+        {
+            // The outcome of the deletions does not matter here: the enqueue itself has not been sent.
+            throw new StoreUnavailableException("The queue is full, and its expired messages could not be deleted in time.", e);
+        }
+
+        return total > 0;
+    }
+
+    private async Task<(VersionedTail Tail, long Capacity)?> CountAsync(Deadline deadline)
+    {
+        VersionedTail? before = await queue.FindAsync(deadline);
+        for (int i = 0; i < MaxCounts && before is not null; i++)
+        {
+            (long messages, long dead) = await store.ReadAsync((client, token) => CountAsync(client, before.Tree, token), deadline);
+            VersionedTail? after = await queue.FindAsync(deadline);
+            (_countedAt, _count) = (before, messages);
+            if (after is null)
+            {
+                return null;
+            }
+
+            if (after.Tree == before.Tree && (after.Version == before.Version || i == MaxCounts - 1))
+            {
+                return (after, Math.Max(0, Remaining(after, messages - dead)));
+            }
+
+            before = after;
+        }
+
+        return null;
+    }
+
+    private async Task<(long Messages, long Dead)> CountAsync(ZooKeeperClient client, QueueTree tree, CancellationToken cancellationToken)
+    {
+        // Count messages before dead letters, so that a dead letter that is redriven in between counts as a live message.
+        var reader = new QueueReader(reads, client, tree);
+        SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
+        SegmentSizes sizes = await reader.ReadSizesAsync(segments, cancellationToken, QueueFolder.Messages, QueueFolder.Dead);
+        return (
+            segments.Sum(segment => (long)sizes.Of(QueueFolder.Messages, segment)),
+            segments.Sum(segment => (long)sizes.Of(QueueFolder.Dead, segment))
+        );
+    }
+
+    private long Remaining(VersionedTail tail, long counted) =>
+        tail.Record.Settings.MaxLength - counted - (tail.Record.Enqueued - _countedAt!.Record.Enqueued);
+}

@@ -1,0 +1,199 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Queues.Expiry;
+
+/// <summary>
+/// Makes delayed messages ready when their delays elapse. Unlike a lease, a delay is not restarted after an outage; an instance that takes
+/// one over gets the remaining time from the <see cref="SharedClock"/>.
+/// </summary>
+/// <remarks>
+/// This class is not notified when a delayed message is deleted or changed. To bound its memory, it re-reads all tracked znodes whenever
+/// their number has doubled and drops the obsolete timers, at an amortized cost of two reads per delay. Thread-safe.
+/// </remarks>
+internal sealed class DelayTimers : IAsyncDisposable
+{
+    /// <summary>The minimum interval between checks for elapsed delays.</summary>
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(25);
+
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Bounds the writes that a client's request can queue behind when many delays end together.</summary>
+    private const int MaxConcurrentEnds = 100;
+
+    /// <summary>The number of timers below which they are never pruned.</summary>
+    private const int MinTimersToPrune = 1_000;
+
+    /// <summary>The number of znodes to read in one request.</summary>
+    private const int ReadAtOnce = 200;
+
+    private readonly StoreReader _store;
+    private readonly BatchedReads _reads;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _logger;
+    private readonly Lock _gate = new();
+    private readonly PriorityQueue<(string Path, int Version), long> _due = new();
+    private readonly ConcurrentDictionary<string, int> _timed = new();
+    private readonly Alarm _alarm;
+    private readonly FairWorkQueue<ElapsedDelay> _elapsed;
+
+    /// <summary>The number of timers that triggers the next pruning; the maximum value while one is running.</summary>
+    private int _pruneAt = MinTimersToPrune;
+
+    public DelayTimers(StoreReader store, BatchedReads reads, TimeProvider clock, ILogger<DelayTimers> logger)
+    {
+        _store = store;
+        _reads = reads;
+        _clock = clock;
+        _logger = logger;
+        _elapsed = new FairWorkQueue<ElapsedDelay>(MaxConcurrentEnds, delay => EndAsync(delay.Path, delay.Version));
+        _alarm = new Alarm(clock, s_pause, EndDue, LogFailure);
+    }
+
+    /// <summary>The callback that ends a delay if the delivery znode still has the given version.</summary>
+    internal Func<string, int, CancellationToken, Task> End { get; set; } = (_, _, _) => Task.CompletedTask;
+
+    /// <summary>The number of tracked delays.</summary>
+    internal int Count => _timed.Count;
+
+    /// <summary>Starts a timer for the remaining delay of a delivery znode, unless this version of the znode is already tracked.</summary>
+    internal void Add(string path, int version, TimeSpan left)
+    {
+        lock (_gate)
+        {
+            if (!_timed.TryGetValue(path, out int known) || known != version)
+            {
+                _timed[path] = version;
+                Enqueue(path, version, left);
+            }
+
+            if (_due.Count < _pruneAt)
+            {
+                return;
+            }
+
+            _pruneAt = int.MaxValue;
+        }
+
+        _ = PruneAsync();
+    }
+
+    /// <summary>Whether any version of the znode is tracked.</summary>
+    internal bool Contains(string path) => _timed.ContainsKey(path);
+
+    public ValueTask DisposeAsync() => _alarm.DisposeAsync();
+
+    /// <returns>The timestamp at which the next delay elapses; null if there is none.</returns>
+    private long? EndDue(long now)
+    {
+        while (TakeDue(now) is { } due)
+        {
+            // Grouped by the parent znode, so that one queue's backlog does not delay the messages of other queues.
+            _elapsed.Enqueue(due.Path[..due.Path.LastIndexOf('/')], new ElapsedDelay(due.Path, due.Version));
+        }
+
+        lock (_gate)
+        {
+            return _due.TryPeek(out _, out long next) ? next : null;
+        }
+    }
+
+    private (string Path, int Version)? TakeDue(long now)
+    {
+        lock (_gate)
+        {
+            return _due.TryPeek(out _, out long at) && at <= now ? _due.Dequeue() : null;
+        }
+    }
+
+    private async Task EndAsync(string path, int version)
+    {
+        try
+        {
+            await End(path, version, _alarm.Stopping);
+            lock (_gate)
+            {
+                _timed.TryRemove(new(path, version));
+            }
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            LogFailure(e is CoordinationException ? e.Message : e.ToString());
+            lock (_gate)
+            {
+                Enqueue(path, version, s_retryPause);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The instance is shutting down.
+        }
+    }
+
+    private async Task PruneAsync()
+    {
+        (string Path, int Version)[] delays;
+        lock (_gate)
+        {
+            delays = [.. _due.UnorderedItems.Select(item => item.Element)];
+        }
+
+        HashSet<(string Path, int Version)> over = [];
+        foreach ((string Path, int Version)[] some in delays.Chunk(ReadAtOnce).TakeWhile(_ => !_alarm.Stopping.IsCancellationRequested))
+        {
+            try
+            {
+                // Sync, because a lagging server might not have a new znode yet, and its timer would be dropped.
+                NodeData?[] nodes = await _store.ReadAsync(
+                    (client, token) => _reads.GetDataAsync(client, Array.ConvertAll(some, delay => delay.Path), latest: true, token),
+                    _alarm.Stopping
+                );
+                over.UnionWith(some.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
+            }
+            catch (Exception e) when (e is CoordinationException or ZooKeeperException or OperationCanceledException)
+            {
+                BackgroundFailure.Log(
+                    _logger,
+                    LogLevel.Debug,
+                    "Some delayed messages could not be read, so their timers are kept",
+                    e.Message
+                );
+            }
+        }
+
+        Drop(over, delays.Length - over.Count);
+    }
+
+    private void Drop(HashSet<(string Path, int Version)> over, int kept)
+    {
+        lock (_gate)
+        {
+            ((string, int), long)[] left = [.. _due.UnorderedItems.Where(item => !over.Contains(item.Element))];
+            _due.Clear();
+            _due.EnqueueRange(left);
+            foreach ((string path, int version) in over)
+            {
+                _timed.TryRemove(new(path, version));
+            }
+
+            _pruneAt = Math.Max(MinTimersToPrune, 2 * kept);
+        }
+    }
+
+    private void Enqueue(string path, int version, TimeSpan left)
+    {
+        long end = Deadline.After(left, _clock).Timestamp;
+        _due.Enqueue((path, version), end);
+        _alarm.SetFor(end);
+    }
+
+    private void LogFailure(string reason) =>
+        BackgroundFailure.Log(_logger, LogLevel.Warning, "Could not make a delayed message ready; retrying", reason);
+
+    private sealed record ElapsedDelay(string Path, int Version);
+}

@@ -1,0 +1,187 @@
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Instances;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Queues.Expiry;
+
+/// <summary>
+/// Deletes messages when their TTL expires, even if no client touches the queue. Otherwise an expired message would keep blocking its group
+/// and counting against the queue's maximum length.
+/// </summary>
+/// <remarks>
+/// <para>
+/// There is one timer per segment, not per message, so messages that are acknowledged in time cost no memory. When the timer fires, the
+/// segment is read, its expired messages are deleted, and the timer is set to the segment's next expiry.
+/// </para>
+/// <para>
+/// An instance tracks the messages that it writes or reads. If it dies, the sweep or the next read of the segment starts the timer on
+/// another instance. A missing timer never exposes an expired message, because every operation also checks the TTL itself.
+/// </para>
+/// <para>Thread-safe.</para>
+/// </remarks>
+internal sealed class TtlTimers : IAsyncDisposable
+{
+    /// <summary>Bounds the memory. Further segments are left to the sweep.</summary>
+    private const int MaxTimers = 100_000;
+
+    private const int MaxConcurrentSegments = 4;
+
+    /// <summary>Lets messages that expire at almost the same time share one read of their segment.</summary>
+    private static readonly TimeSpan s_minDelay = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Limits how often a segment is read while its messages expire one after another.</summary>
+    private static readonly TimeSpan s_minRepeatDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A timer fires after this time at the latest, so that timers of emptied segments do not accumulate.</summary>
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly SharedClock _time;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _logger;
+    private readonly Alarm _alarm;
+    private readonly FairWorkQueue<TrackedSegment> _fired;
+    private readonly Lock _gate = new();
+
+    /// <summary>The local timestamp at which each segment is due. A segment stays here until its read begins.</summary>
+    private readonly Dictionary<TrackedSegment, long> _dueAt = [];
+
+    /// <summary>An entry whose timestamp differs from <see cref="_dueAt"/> was superseded by an earlier one, and is ignored.</summary>
+    private readonly PriorityQueue<TrackedSegment, long> _timers = new();
+
+    public TtlTimers(SharedClock time, TimeProvider clock, ILogger<TtlTimers> logger)
+    {
+        _time = time;
+        _clock = clock;
+        _logger = logger;
+        _fired = new FairWorkQueue<TrackedSegment>(MaxConcurrentSegments, ProcessAsync);
+        _alarm = new Alarm(clock, s_minDelay, FireDueTimers);
+    }
+
+    /// <summary>Deletes the expired messages of one segment. Set once, by <see cref="QueueWiring"/>.</summary>
+    internal Func<QueueTree, SegmentName, CancellationToken, Task<SegmentExpiry>> DeleteExpired { get; set; } = null!;
+
+    /// <summary>Makes sure that a message is deleted when its TTL expires. Does nothing if it has no TTL.</summary>
+    internal void Track(QueueTree tree, MessageName message)
+    {
+        if (message.ExpiresAt != 0)
+        {
+            SetTimer(new TrackedSegment(tree, message.Segment), DelayUntil(message.ExpiresAt, s_minDelay));
+        }
+    }
+
+    /// <summary>Tracks messages that were just read, and returns the shared time against which to check their TTLs.</summary>
+    /// <remarks>
+    /// If any of them has a TTL, this waits for the shared clock: on an instance that has just started, the clock reads 0.
+    /// </remarks>
+    /// <exception cref="StoreUnavailableException">The shared clock could not be synchronized in time.</exception>
+    internal async ValueTask<long> ObserveAsync(QueueTree tree, IEnumerable<MessageName> messages, CancellationToken cancellationToken)
+    {
+        MessageName[] expiring = [.. messages.Where(message => message.ExpiresAt != 0)];
+        if (expiring.Length > 0)
+        {
+            await _time.KnownAsync(cancellationToken);
+        }
+
+        foreach (MessageName message in expiring)
+        {
+            Track(tree, message);
+        }
+
+        return _time.Now;
+    }
+
+    /// <summary>Deletes the expired messages of a segment now, and sets its timer for the rest.</summary>
+    /// <returns>How many expired messages were found.</returns>
+    internal async Task<int> ExpireNowAsync(QueueTree tree, SegmentName segment, CancellationToken cancellationToken)
+    {
+        SegmentExpiry expiry = await DeleteExpired(tree, segment, cancellationToken);
+        if (expiry.NextExpiresAt is { } next)
+        {
+            SetTimer(new TrackedSegment(tree, segment), DelayUntil(next, s_minRepeatDelay));
+        }
+
+        return expiry.Found;
+    }
+
+    public ValueTask DisposeAsync() => _alarm.DisposeAsync();
+
+    private TimeSpan DelayUntil(long expiresAt, TimeSpan minDelay)
+    {
+        long remainingMs = _time.IsKnown ? expiresAt - _time.Now : 0;
+        return TimeSpan.FromMilliseconds(Math.Clamp(remainingMs, minDelay.TotalMilliseconds, s_maxDelay.TotalMilliseconds));
+    }
+
+    private void SetTimer(TrackedSegment segment, TimeSpan delay)
+    {
+        long dueAt = Deadline.After(delay, _clock).Timestamp;
+        lock (_gate)
+        {
+            bool firesInTime = _dueAt.TryGetValue(segment, out long current) && current <= dueAt;
+            if (firesInTime || Math.Max(_timers.Count, _dueAt.Count) >= MaxTimers || _alarm.Stopping.IsCancellationRequested)
+            {
+                return;
+            }
+
+            _dueAt[segment] = dueAt;
+            _timers.Enqueue(segment, dueAt);
+            _alarm.SetFor(dueAt);
+        }
+    }
+
+    /// <returns>The timestamp of the next timer; null if there is none.</returns>
+    private long? FireDueTimers(long now)
+    {
+        lock (_gate)
+        {
+            while (_timers.TryPeek(out TrackedSegment? segment, out long dueAt))
+            {
+                if (dueAt > now)
+                {
+                    return dueAt;
+                }
+
+                _timers.Dequeue();
+                if (_dueAt.TryGetValue(segment, out long current) && current == dueAt)
+                {
+                    _fired.Enqueue(segment.Tree.Incarnation, segment);
+                }
+            }
+
+            return null;
+        }
+    }
+
+    private async Task ProcessAsync(TrackedSegment segment)
+    {
+        lock (_gate)
+        {
+            _dueAt.Remove(segment);
+        }
+
+        try
+        {
+            await ExpireNowAsync(segment.Tree, segment.Name, _alarm.Stopping);
+        }
+        catch (OperationCanceledException)
+        {
+            // The instance is shutting down.
+        }
+        catch (Exception e)
+        {
+            string reason = e is CoordinationException ? e.Message : e.ToString();
+            BackgroundFailure.Log(_logger, LogLevel.Information, "Expired messages could not be deleted yet", reason);
+            SetTimer(segment, s_retryDelay);
+        }
+    }
+
+    private sealed record TrackedSegment(QueueTree Tree, SegmentName Name);
+}
+
+/// <summary>The result of deleting the expired messages of a segment.</summary>
+/// <param name="Found">How many expired messages were found.</param>
+/// <param name="NextExpiresAt">The shared time at which the segment needs another pass; null if it needs none.</param>
+internal readonly record struct SegmentExpiry(int Found, long? NextExpiresAt);

@@ -1,0 +1,451 @@
+using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Enqueueing;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Queues;
+
+/// <summary>
+/// Work queues with at-least-once delivery. A message is leased to one consumer at a time, and is delivered again unless it is acknowledged
+/// before the lease ends. A successful enqueue stores the message exactly once, and an acknowledged message is never delivered again. The
+/// cost of an operation does not grow with the length of the queue.
+/// </summary>
+/// <remarks>
+/// Znode layout (all persistent):
+/// <code>
+/// &lt;root&gt;/queues/&lt;name&gt;                           the pointer; data = the id of the queue's current incarnation
+/// &lt;root&gt;/backlogs/&lt;incarnation&gt;                  data = the queue's name
+///     tail                                       the next message number of each priority, and the settings
+///     returns                                    written whenever a message becomes ready again, to trigger watches
+///     messages/&lt;segment&gt;/&lt;message&gt;               the immutable body
+///     deliveries/&lt;segment&gt;/&lt;message&gt;             the state of a message that has ever been leased or delayed
+///     returned|delayed|dead/&lt;segment&gt;/&lt;message&gt;  markers that index the deliveries by state
+///     groups/&lt;shard&gt;/&lt;group&gt;                     exists while a message blocks its group
+///     keys/&lt;shard&gt;/&lt;digest&gt;                      a deduplication key
+/// </code>
+/// <para>A message's name contains its priority, number, expiry time and group. A segment holds 1,024 numbers of one priority, so that no
+/// listing is large.</para>
+/// <list type="number">
+/// <item>Enqueue: one write, shared by the requests on this instance, advances the tail with a version check and creates the messages.
+/// Their numbers are therefore unique and in commit order.</item>
+/// <item>Dequeue: one shared write creates or updates the delivery znode of each message with a new lease secret. Ready messages come from
+/// a cache of the head of the queue (<see cref="ReadyWindow"/>).</item>
+/// <item>Before a dequeue returns empty, it confirms that with a synced read of the tail and the returns znode.</item>
+/// <item>Ack, nack and extend are conditional on the version of the delivery znode that carries the lease's secret.</item>
+/// <item>An expired lease or an elapsed delay updates the delivery znode with a version check. The znode lives as long as the message, so
+/// its version never restarts.</item>
+/// <item>Deleting a queue deletes its pointer and tail atomically, which makes all writes in flight fail. The rest is deleted in the
+/// background.</item>
+/// </list>
+/// <para>The commit pipelines resolve lost replies. A message that is leased to a cancelled request returns to the queue. Waiting consumers
+/// are served in arrival order within an instance, but not across instances, and a redelivered message may arrive after later ones. Source:
+/// ZooKeeper's queue recipe, with the visibility timeouts, message groups and dead letters of Amazon SQS.</para>
+/// </remarks>
+public sealed class QueueRecipe
+{
+    /// <summary>The maximum page size of a list.</summary>
+    public const int MaxPage = ListPage.MaxLimit;
+
+    private const int MaxMessages = 100;
+
+    private readonly LocalQueues _queues;
+    private readonly LeaseOperations _leases;
+    private readonly QueueChanges _changes;
+    private readonly QueueListing _listing;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CommitPipelines _pipelines;
+    private readonly StoreQuotas _quotas;
+    private readonly SharedClock _sharedClock;
+    private readonly InstanceLifetime _lifetime;
+    private readonly TimeProvider _clock;
+
+    internal QueueRecipe(
+        QueueMessages messages,
+        LocalQueues queues,
+        LeaseOperations leases,
+        QueueChanges changes,
+        QueueListing listing,
+        IdempotentRequests idempotency,
+        CommitPipelines pipelines,
+        StoreQuotas quotas,
+        SharedClock sharedClock,
+        InstanceLifetime lifetime,
+        CoordinationOptions options,
+        TimeProvider clock
+    )
+    {
+        Messages = messages;
+        Waiters = new WaiterLimit(options.MaxWaiters);
+        _queues = queues;
+        _leases = leases;
+        _changes = changes;
+        _listing = listing;
+        _idempotency = idempotency;
+        _pipelines = pipelines;
+        _quotas = quotas;
+        _sharedClock = sharedClock;
+        _lifetime = lifetime;
+        _clock = clock;
+    }
+
+    /// <summary>An operator's access to individual messages.</summary>
+    public QueueMessages Messages { get; }
+
+    /// <summary>Counts and limits the dequeues that are waiting for a message.</summary>
+    internal WaiterLimit Waiters { get; }
+
+    /// <summary>Appends messages, all or none, in the order given.</summary>
+    /// <param name="name">The queue, which is created if it does not exist.</param>
+    /// <param name="messages">1 to 100 messages, whose bodies total at most 900 KiB.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The messages may still be enqueued.</param>
+    /// <returns>The messages' ids, in order.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">The messages may have been enqueued.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public async Task<IReadOnlyList<string>> EnqueueAsync(
+        string name,
+        IReadOnlyList<NewMessage> messages,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        LocalQueue queue = _queues.GetOrAdd(name);
+        NewMessage.ThrowIfInvalid(messages);
+        bool isTimed = messages.Any(message =>
+            message.TimeToLive is not null || message.Delay > TimeSpan.Zero || message.DeduplicationKey is not null
+        );
+        if (isTimed)
+        {
+            await _sharedClock.KnownAsync(cancellationToken);
+        }
+
+        return await _idempotency.RunAsync(
+            key,
+            (record, deadline) =>
+            {
+                var call = new PendingEnqueue(messages, deadline, record);
+                queue.Enqueues.Add(call);
+                return call.WaitAsync(cancellationToken);
+            },
+            outcome => QueueOutcome.Parse(outcome.Json)
+        );
+    }
+
+    /// <summary>Leases ready messages: by descending priority, then in enqueue order.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="max">The maximum number of messages, 1 to 100. Fewer are returned if their bodies exceed 4 MiB.</param>
+    /// <param name="wait">How long to wait for a first message.</param>
+    /// <param name="lease">How long the messages are hidden from other consumers: 500 ms to 24 h.</param>
+    /// <param name="key">
+    /// The idempotency key; null for none. A retry receives the same messages with their leases restarted, except those whose leases have
+    /// ended.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Stops waiting. Messages that were leased concurrently are returned to the queue, unless the request has an idempotency key.
+    /// </param>
+    /// <param name="liveness">Reports whether the waiting client still responds. While it does not, messages go to other consumers.</param>
+    /// <param name="owner">The consumer's name for the delivery history; null for none.</param>
+    /// <returns>The messages; empty on timeout.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">
+    /// Messages may have been leased. They return to the queue when their leases expire at the latest.
+    /// </exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of waiters.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<IReadOnlyList<LeasedMessage>> DequeueAsync(
+        string name,
+        int max,
+        TimeSpan wait,
+        TimeSpan lease,
+        KeyedRequest? key,
+        CancellationToken cancellationToken,
+        CallerLiveness? liveness = null,
+        string? owner = null
+    )
+    {
+        LocalQueue queue = _queues.GetOrAdd(name);
+        ArgumentOutOfRangeException.ThrowIfLessThan(max, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(max, MaxMessages);
+        AcquireOptions.ThrowIfInvalidTtl(lease);
+        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        cancellationToken.ThrowIfCancellationRequested();
+        // No quota rejects a redelivery, so the optional owner in the delivery history must not use up the last capacity.
+        owner = _quotas.IsNearlyFull ? null : owner;
+        return _idempotency.RunAsync(
+            key,
+            (record, _) =>
+                WaitForMessagesAsync(
+                    queue,
+                    new PendingDequeue(max, lease, owner, Deadline.After(wait, _clock).Timestamp, record, liveness),
+                    wait,
+                    cancellationToken
+                ),
+            async (outcome, deadline) => (await _leases.ReplayAsync(queue, QueueOutcome.Parse(outcome.Json), lease, deadline), true)
+        );
+    }
+
+    /// <summary>Acknowledges leased messages, which deletes them. All valid leases are acknowledged in one transaction.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="leaseIds">The leases.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The messages may still be acknowledged.</param>
+    /// <returns>
+    /// The ids in <paramref name="leaseIds"/> whose leases had already ended, in order; empty if all messages were acknowledged.
+    /// </returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
+    /// <exception cref="EffectUnknownException">The change may or may not have been applied.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <exception cref="IdempotencyMismatchException">
+    /// The idempotency key was used for a different request. Nothing was changed.
+    /// </exception>
+    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
+    public Task<IReadOnlyList<string>> AckAsync(
+        string name,
+        IReadOnlyList<string> leaseIds,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    ) => ChangeLeasesAsync(name, leaseIds, (_, _) => null, isExtension: false, key, cancellationToken);
+
+    /// <summary>
+    /// Returns leased messages to their original queue positions. A message that has reached its maximum deliveries becomes a dead letter.
+    /// </summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="leaseIds">The leases.</param>
+    /// <param name="delay">
+    /// How long the messages stay hidden: zero for not at all, null for the queue's backoff. Ignored for dead letters.
+    /// </param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The messages may still be returned.</param>
+    /// <param name="reason">The reason to store in the delivery history; null for none.</param>
+    /// <returns>The ids of the leases that had already ended.</returns>
+    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    public async Task<IReadOnlyList<string>> NackAsync(
+        string name,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? delay,
+        KeyedRequest? key,
+        CancellationToken cancellationToken,
+        string? reason = null
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
+        // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
+        VersionedTail? tail = await _queues.GetOrAdd(name).Cache.FindAsync(_pipelines.NewDeadline());
+        if ((delay ?? tail?.Record.Settings.Backoff) != TimeSpan.Zero)
+        {
+            await _sharedClock.KnownAsync(cancellationToken);
+        }
+
+        // No quota rejects a nack, so its optional reason must not use up the last capacity.
+        reason = _quotas.IsNearlyFull ? null : reason;
+        return await ChangeLeasesAsync(
+            name,
+            leaseIds,
+            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, _sharedClock.Latest),
+            isExtension: false,
+            key,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Restarts the leases of messages.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="leaseIds">The leases.</param>
+    /// <param name="lease">The new duration from now, 500 ms to 24 h; null to keep each lease's duration.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The leases may still be extended.</param>
+    /// <returns>The ids of the leases that had already ended.</returns>
+    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    public Task<IReadOnlyList<string>> ExtendAsync(
+        string name,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? lease,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        AcquireOptions.ThrowIfInvalidTtl(lease ?? TimeSpan.FromSeconds(1));
+        return ChangeLeasesAsync(
+            name,
+            leaseIds,
+            (leased, _) => lease is { } time ? leased with { LeaseMs = (long)time.TotalMilliseconds } : leased,
+            isExtension: true,
+            key,
+            cancellationToken
+        );
+    }
+
+    /// <summary>
+    /// Reads a queue's settings and message counts. The result reflects every change that was acknowledged before the call.
+    /// </summary>
+    /// <returns>Null if the queue does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    public Task<QueueState?> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        ResourceName.ThrowIfInvalid(name);
+        return _listing.ReadAsync(name, cancellationToken);
+    }
+
+    /// <summary>Lists queues sorted by name. Queues that are created or deleted during the call may be missing.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="MaxPage"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public Task<Page<QueueState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
+        _listing.ReadAsync(new ListPage(prefix, after, limit), cancellationToken);
+
+    /// <summary>Replaces a queue's settings if a condition holds, creating the queue if it does not exist.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="settings">The settings.</param>
+    /// <param name="condition">The precondition on the current settings.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>
+    /// The queue with this request's settings, even if they have been replaced since; null if the condition did not hold.
+    /// </returns>
+    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    public async Task<QueueState?> SetAsync(
+        string name,
+        QueueSettings settings,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        ArgumentNullException.ThrowIfNull(condition);
+        settings.ThrowIfInvalid();
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return await _idempotency.RunAsync(
+            key,
+            (record, deadline) => _changes.SetAsync(queue, settings, condition, record, deadline, cancellationToken),
+            _ => true
+        )
+            ? await ReadChangedAsync(
+                name,
+                state => (state ?? new QueueState(name, settings)) with { Settings = settings },
+                cancellationToken
+            )
+            : null;
+    }
+
+    /// <summary>
+    /// Reads a queue for the response to a change, and overlays that change in case another request has already replaced it.
+    /// </summary>
+    private async Task<QueueState> ReadChangedAsync(string name, Func<QueueState?, QueueState> change, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return change(await _listing.ReadAsync(name, cancellationToken));
+        }
+        catch (StoreUnavailableException e)
+        {
+            // StoreUnavailableException would mean that nothing was changed, but a write has already happened.
+            throw new EffectUnknownException("The queue was changed, but could not be read.", e);
+        }
+    }
+
+    /// <summary>Deletes a queue and all its messages if a condition holds. Their leases end at once.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="condition">The precondition on the current settings.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
+            (record, deadline) => _changes.RemoveAsync(queue, condition, record, deadline, cancellationToken),
+            _ => RemoveResult.Removed
+        );
+    }
+
+    /// <summary>Pauses or resumes deliveries. A paused queue still accepts enqueues and acknowledgements.</summary>
+    /// <param name="name">The queue.</param>
+    /// <param name="pauses">True to pause, false to resume.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The new state; null if the queue does not exist.</returns>
+    /// <inheritdoc cref="AckAsync" path="/exception"/>
+    public async Task<QueueState?> PauseAsync(string name, bool pauses, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        LocalQueue queue = _queues.GetOrAdd(name);
+        return await _idempotency.RunAsync(
+            key,
+            (record, deadline) => _changes.PauseAsync(queue, pauses, record, deadline, cancellationToken),
+            _ => true
+        )
+            ? await ReadChangedAsync(
+                name,
+                state => (state ?? new QueueState(name, new QueueSettings())) with { IsPaused = pauses },
+                cancellationToken
+            )
+            : null;
+    }
+
+    /// <summary>Whether the queue is paused according to this instance's cache, which an empty dequeue has just refreshed.</summary>
+    public bool IsPaused(string name) => _queues.Find(name)?.Cache.Tail is { Record.IsPaused: true };
+
+    private Task<IReadOnlyList<string>> ChangeLeasesAsync(
+        string name,
+        IReadOnlyList<string> leaseIds,
+        Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
+        bool isExtension,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        LocalQueue queue = _queues.GetOrAdd(name);
+        ArgumentNullException.ThrowIfNull(leaseIds);
+        return _idempotency.RunAsync(
+            key?.WithReserve(),
+            (record, deadline) => _leases.ChangeAsync(queue, leaseIds, next, isExtension, record, deadline, cancellationToken),
+            outcome => QueueOutcome.Parse(outcome.Json)
+        );
+    }
+
+    /// <summary>Creates the participant through which a transaction on several resources enqueues messages.</summary>
+    internal EnqueueParticipant EnlistEnqueue(string name) => _queues.GetOrAdd(name).Enqueues.NewParticipant();
+
+    /// <summary>Creates the participant through which a transaction on several resources acknowledges messages.</summary>
+    internal AckParticipant EnlistAck(string name, IReadOnlyList<string> leaseIds) =>
+        _leases.NewParticipant(_queues.GetOrAdd(name).Cache, leaseIds);
+
+    private async Task<IReadOnlyList<LeasedMessage>> WaitForMessagesAsync(
+        LocalQueue queue,
+        PendingDequeue request,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    )
+    {
+        using IDisposable? seat = wait > TimeSpan.Zero ? Waiters.Reserve(1) : null;
+        using CancellationTokenRegistration draining = _lifetime.Draining.UnsafeRegister(
+            static state => ((DequeueLoop)state!).Signal(),
+            queue.Dequeues
+        );
+        queue.Dequeues.Add(request);
+        return await request.WaitAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,143 @@
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Reading;
+
+/// <summary>Reads the messages of a queue without leasing them. The result is not a snapshot.</summary>
+internal sealed class MessageListing(
+    TtlTimers ttls,
+    StoreReader store,
+    BatchedReads reads,
+    SharedClock sharedClock,
+    CoordinationOptions options
+)
+{
+    /// <summary>The limit on the bytes of bodies in one page. The first message is always included.</summary>
+    private const long MaxResponseBytes = 4 * 1024 * 1024;
+
+    /// <summary>The number of messages to read in one request.</summary>
+    private const int ReadAtOnce = 20;
+
+    /// <inheritdoc cref="QueueMessages.ListAsync"/>
+    internal Task<Page<SeenMessage>?> ReadAsync(
+        string name,
+        MessageState state,
+        string after,
+        int limit,
+        CancellationToken cancellationToken
+    ) =>
+        store.ReadAsync(
+            async (client, token) =>
+            {
+                if (await QueueTree.FindAsync(reads, client, options.Root, name, latest: true, token) is not var (tree, _))
+                {
+                    return null;
+                }
+
+                MessageName? last = DeliveryId.MessageOf(tree.Incarnation, after);
+                var reader = new QueueReader(reads, client, tree);
+                SegmentName[] segments = await reader.ListAsync(QueueFolder.Messages, token);
+                SegmentSizes sizes = await reader.ReadSizesAsync(segments, token);
+                var found = new List<SeenMessage>();
+                long bytes = 0;
+                foreach (SegmentName segment in segments.Where(segment => sizes.Of(state, segment) > 0 && !IsBefore(segment, last)))
+                {
+                    SegmentContent content = await reader.ReadAsync(segment, token);
+                    long now = await ttls.ObserveAsync(tree, content.On(QueueFolder.Messages), token);
+                    IEnumerable<MessageName> names = content
+                        .Live(state, now)
+                        .Where(message => last is not { } seen || message.Priority != seen.Priority || message.Number > seen.Number);
+                    // Read one more than the limit to find out whether there is a next page.
+                    foreach (MessageName[] chunk in names.Take(limit + 1 - found.Count).Chunk(ReadAtOnce))
+                    {
+                        foreach (SeenMessage message in await ReadAsync(client, tree, chunk, state, token))
+                        {
+                            bytes += message.Body.Length + message.Deliveries.Sum(delivery => delivery.Reason?.Length ?? 0);
+                            if (found.Count == limit || (bytes > MaxResponseBytes && found.Count > 0))
+                            {
+                                return new Page<SeenMessage>(found, found[^1].MessageId);
+                            }
+
+                            found.Add(message);
+                        }
+                    }
+                }
+
+                return new Page<SeenMessage>(found, null);
+            },
+            cancellationToken
+        );
+
+    /// <summary>Reads one message. The result reflects every change that was acknowledged before the call.</summary>
+    /// <returns>Null if the message or the queue does not exist.</returns>
+    internal Task<SeenMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken) =>
+        store.ReadAsync(
+            async (client, token) =>
+                await QueueTree.FindAsync(reads, client, options.Root, name, latest: true, token) is var (tree, _)
+                && DeliveryId.MessageOf(tree.Incarnation, messageId) is { } message
+                    ? (await ReadAsync(client, tree, [message], state: null, token)).SingleOrDefault()
+                    : null,
+            cancellationToken
+        );
+
+    private static bool IsBefore(SegmentName segment, MessageName? last) =>
+        last is { } seen && (segment.Priority > seen.Priority || (segment.Priority == seen.Priority && segment.Index < seen.Segment.Index));
+
+    /// <summary>Reads messages, omitting deleted and expired ones.</summary>
+    private async Task<List<SeenMessage>> ReadAsync(
+        ZooKeeperClient client,
+        QueueTree tree,
+        MessageName[] names,
+        MessageState? state,
+        CancellationToken cancellationToken
+    )
+    {
+        Task<NodeData?[]> bodies = reads.GetBodiesAsync(client, names.Select(tree.Message), cancellationToken);
+        Task<NodeData?[]> deliveries = reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellationToken);
+        await Task.WhenAll(bodies, deliveries);
+        (NodeData?[] found, NodeData?[] seen) = (await bodies, await deliveries);
+        long now = await ttls.ObserveAsync(tree, names, cancellationToken);
+        var messages = new List<SeenMessage>();
+        for (int i = 0; i < names.Length; i++)
+        {
+            if (found[i] is { } message)
+            {
+                DeliveryRecord? delivery = VersionedDelivery.From(names[i], seen[i])?.Record;
+                if (names[i].HasExpired(now) && delivery?.State != DeliveryState.Leased)
+                {
+                    continue;
+                }
+
+                if (delivery is { State: DeliveryState.Delayed })
+                {
+                    await sharedClock.KnownAsync(cancellationToken);
+                }
+
+                messages.Add(Show(tree, names[i], MessageContent.Of(names[i], message), delivery, state));
+            }
+        }
+
+        return messages;
+    }
+
+    private SeenMessage Show(QueueTree tree, MessageName name, MessageContent content, DeliveryRecord? delivery, MessageState? state) =>
+        new(
+            DeliveryId.MessageId(tree.Incarnation, name),
+            state ?? DeliveryRecord.StateOf(delivery),
+            content.Body,
+            name.Priority,
+            delivery?.DeliveryCount ?? 0,
+            DateTimeOffset.FromUnixTimeMilliseconds(content.EnqueuedAtMs)
+        )
+        {
+            GroupId = content.GroupId,
+            ScheduledAt = content.ScheduledAt,
+            AvailableAt = delivery is { State: DeliveryState.Delayed }
+                ? DateTimeOffset.FromUnixTimeMilliseconds(sharedClock.WallMs + Math.Max(0, delivery.DueAt - sharedClock.Now))
+                : null,
+            Deliveries = delivery?.Deliveries ?? [],
+        };
+}

@@ -1,0 +1,169 @@
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Reading;
+
+/// <summary>Reads the znodes of one queue on one session, through <see cref="BatchedReads"/> and without a sync.</summary>
+internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, QueueTree tree)
+{
+    /// <summary>The number of directories whose sizes are read in one request.</summary>
+    private const int SizesAtOnce = 500;
+
+    private static readonly QueueFolder[] s_all = Enum.GetValues<QueueFolder>();
+
+    /// <summary>Runs a read on the current session, and retries transient failures.</summary>
+    internal static Task<T> RunAsync<T>(
+        StoreReader store,
+        BatchedReads reads,
+        QueueTree tree,
+        Func<QueueReader, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken
+    ) => store.ReadAsync((client, token) => read(new QueueReader(reads, client, tree), token), cancellationToken);
+
+    /// <summary>Lists the segments of a folder in delivery order.</summary>
+    internal async Task<SegmentName[]> ListAsync(QueueFolder folder, CancellationToken cancellationToken)
+    {
+        DirectoryListing? listed = await reads.ListAsync(client, tree.Folder(folder), latest: false, cancellationToken);
+        return
+        [
+            .. (listed?.Names ?? [])
+                .Select(SegmentName.Parse)
+                .OfType<SegmentName>()
+                .OrderByDescending(segment => segment.Priority)
+                .ThenBy(segment => segment.Index),
+        ];
+    }
+
+    /// <summary>
+    /// Reads the child counts of segments in the given folders, or in all folders if none is given. The children are not listed.
+    /// </summary>
+    internal async Task<SegmentSizes> ReadSizesAsync(
+        SegmentName[] segments,
+        CancellationToken cancellationToken,
+        params QueueFolder[] folders
+    )
+    {
+        var sizes = new Dictionary<(QueueFolder, SegmentName), int>();
+        IEnumerable<(QueueFolder Shelf, SegmentName Segment)> directories =
+            from folder in folders.Length == 0 ? s_all : folders
+            from segment in segments
+            select (folder, segment);
+        foreach ((QueueFolder Shelf, SegmentName Segment)[] chunk in directories.Chunk(SizesAtOnce))
+        {
+            string[] paths = [.. chunk.Select(directory => tree.Segment(directory.Shelf, directory.Segment))];
+            NodeData?[] found = await reads.GetDataAsync(client, paths, latest: false, cancellationToken);
+            for (int i = 0; i < chunk.Length; i++)
+            {
+                if (found[i] is { } directory)
+                {
+                    sizes.Add(chunk[i], directory.Stat.ChildCount);
+                }
+            }
+        }
+
+        return new SegmentSizes(sizes);
+    }
+
+    /// <summary>Lists the messages of a segment in every folder.</summary>
+    internal async Task<SegmentContent> ReadAsync(SegmentName segment, CancellationToken cancellationToken)
+    {
+        string[] paths = [.. s_all.Select(folder => tree.Segment(folder, segment))];
+        DirectoryListing?[] found = await reads.ListAsync(client, paths, latest: false, cancellationToken);
+        return new SegmentContent([.. found.Select(directory => MessageName.ParseAll(directory?.Names).ToHashSet())]);
+    }
+
+    /// <summary>Reads the deliveries of messages; those without one are left out.</summary>
+    internal async Task<IEnumerable<VersionedDelivery>> ReadDeliveriesAsync(
+        IReadOnlyCollection<MessageName> names,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeData?[] found = await reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellationToken);
+        return names.Zip(found, VersionedDelivery.From).OfType<VersionedDelivery>();
+    }
+
+    /// <summary>Reads the deliveries of messages, and returns every message with its delivery, if it has one.</summary>
+    internal async Task<IReadOnlyList<ReadyMessage>> WithDeliveriesAsync(
+        IReadOnlyCollection<MessageName> names,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeData?[] found = await reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellationToken);
+        return [.. names.Zip(found, (name, node) => new ReadyMessage(name, VersionedDelivery.From(name, node)))];
+    }
+
+    /// <summary>
+    /// Returns the id of the message for which a deduplication key still rejects duplicates; null if the key has expired.
+    /// </summary>
+    internal async Task<string?> HolderAsync(NodeData key, long now, CancellationToken cancellationToken)
+    {
+        if (Deduplication.Parse(key.Data) is not var (messageId, expiresAt))
+        {
+            return null;
+        }
+
+        if (expiresAt != 0)
+        {
+            return expiresAt > now ? messageId : null;
+        }
+
+        string? moved = messageId;
+        string last;
+        do
+        {
+            last = moved;
+            if (await HasAsync(last, now, cancellationToken))
+            {
+                return last;
+            }
+
+            // A priority change gives the message a new id. Follow it, and repeat in case it changes again between the reads.
+            NodeData? node = (
+                await reads.GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellationToken)
+            )[0];
+            moved = node is null ? null : Deduplication.Parse(node.Data)?.MessageId;
+        } while (moved is not null && moved != last);
+
+        return null;
+    }
+
+    /// <summary>Whether a message is still in the queue. An expired message counts only while it is leased.</summary>
+    private async Task<bool> HasAsync(string messageId, long now, CancellationToken cancellationToken)
+    {
+        if (
+            DeliveryId.MessageOf(tree.Incarnation, messageId) is not { } name
+            || await client.ExistsAsync(tree.Message(name), cancellationToken) is null
+        )
+        {
+            return false;
+        }
+
+        return !name.HasExpired(now)
+            || (await ReadDeliveriesAsync([name], cancellationToken)).Any(delivery => delivery.Record.State == DeliveryState.Leased);
+    }
+
+    /// <summary>Reads the messages of a segment that can be leased.</summary>
+    internal async Task<IReadOnlyList<ReadyMessage>> ReadReadyAsync(SegmentName segment, CancellationToken cancellationToken)
+    {
+        SegmentContent content = await ReadAsync(segment, cancellationToken);
+        IEnumerable<VersionedDelivery> returned = await ReadDeliveriesAsync(content.On(QueueFolder.Returned), cancellationToken);
+        return
+        [
+            .. content.On(QueueFolder.Messages).Except(content.On(QueueFolder.Deliveries)).Select(name => new ReadyMessage(name, null)),
+            .. returned
+                .Where(delivery => delivery.Record.State == DeliveryState.Returned)
+                .Select(delivery => new ReadyMessage(delivery.Name, delivery)),
+        ];
+    }
+}
+
+/// <summary>A message's delivery record with the version of its znode.</summary>
+internal sealed record VersionedDelivery(MessageName Name, int Version, DeliveryRecord Record)
+{
+    /// <summary>Parses a delivery znode; null if it is missing or its data is invalid.</summary>
+    internal static VersionedDelivery? From(MessageName name, NodeData? node) =>
+        node is { } found && DeliveryRecord.Parse(found.Data) is { } record
+            ? new VersionedDelivery(name, found.Stat.Version, record)
+            : null;
+}

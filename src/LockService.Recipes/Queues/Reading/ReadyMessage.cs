@@ -1,0 +1,25 @@
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Reading;
+
+/// <summary>A message with its delivery record as last read, usually ready to be leased.</summary>
+/// <param name="Name">The message.</param>
+/// <param name="Delivery">The delivery record; null if the message has never been leased or delayed.</param>
+/// <param name="Content">The content, if it is cached.</param>
+internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery? Delivery, MessageContent? Content = null)
+{
+    /// <summary>Whether the message blocks the other messages of its group.</summary>
+    internal bool LeadsGroup => Delivery is { Record.LeadsGroup: true };
+}
+
+/// <summary>A message that this instance has enqueued.</summary>
+/// <param name="Name">The message.</param>
+/// <param name="Body">Its body.</param>
+/// <param name="GroupId">Its group; null for none.</param>
+/// <param name="Delay">How long the message is hidden before its first delivery.</param>
+/// <param name="Account">The account that pays for the message.</param>
+internal sealed record EnqueuedMessage(MessageName Name, ReadOnlyMemory<byte> Body, string? GroupId, TimeSpan Delay, string? Account)
+{
+    /// <inheritdoc cref="NewMessage.ScheduledAt"/>
+    internal DateTimeOffset? ScheduledAt { get; init; }
+}

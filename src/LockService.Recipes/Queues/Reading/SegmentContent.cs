@@ -1,0 +1,32 @@
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Reading;
+
+/// <summary>The messages of one segment in each folder. It is not a snapshot, because the folders are listed one after another.</summary>
+internal sealed class SegmentContent(IReadOnlyList<IReadOnlyCollection<MessageName>> folders)
+{
+    internal IReadOnlyCollection<MessageName> On(QueueFolder folder) => folders[(int)folder];
+
+    /// <summary>The messages whose TTL has expired and that are not leased. They count as deleted, although their znodes remain.</summary>
+    internal IEnumerable<MessageName> Expired(long now) =>
+        On(QueueFolder.Messages).Where(name => name.HasExpired(now)).Except(In(MessageState.Leased));
+
+    /// <summary>The messages in a state, in delivery order and without the <see cref="Expired"/> ones.</summary>
+    internal IEnumerable<MessageName> Live(MessageState state, long now) =>
+        In(state).Where(name => state == MessageState.Leased || !name.HasExpired(now));
+
+    /// <summary>The messages in a state, in delivery order.</summary>
+    internal IEnumerable<MessageName> In(MessageState state) =>
+        (
+            state switch
+            {
+                MessageState.Ready => On(QueueFolder.Messages).Except(On(QueueFolder.Deliveries)).Union(On(QueueFolder.Returned)),
+                MessageState.Delayed => On(QueueFolder.Delayed),
+                MessageState.Dead => On(QueueFolder.Dead),
+                _ => On(QueueFolder.Deliveries)
+                    .Except(On(QueueFolder.Returned))
+                    .Except(On(QueueFolder.Delayed))
+                    .Except(On(QueueFolder.Dead)),
+            }
+        ).OrderBy(name => name.Number);
+}

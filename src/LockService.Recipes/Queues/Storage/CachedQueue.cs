@@ -1,0 +1,63 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>
+/// This instance's cached copy of a queue's tail. It may be stale, so every write that is based on it includes a check. Thread-safe.
+/// </summary>
+internal sealed class CachedQueue(string name, StoreReader store, BatchedReads reads, CoordinationOptions options)
+{
+    private readonly Lock _gate = new();
+    private volatile VersionedTail? _tail;
+
+    internal string Name => name;
+
+    /// <inheritdoc cref="QueueTree.Pointer"/>
+    internal string Pointer => new QueueTree(options.Root, name, "").Pointer;
+
+    /// <summary>The tail as it was last seen; null if the queue is not known to exist.</summary>
+    internal VersionedTail? Tail => _tail;
+
+    /// <summary>Caches a tail that was read or written, unless a newer version is already cached.</summary>
+    internal void Update(VersionedTail tail)
+    {
+        lock (_gate)
+        {
+            // Compare by subtraction, because versions wrap around.
+            if (_tail?.Tree.Incarnation != tail.Tree.Incarnation || unchecked(tail.Version - _tail.Version) > 0)
+            {
+                _tail = tail;
+            }
+        }
+    }
+
+    /// <summary>Clears the cache if it belongs to the given tail's incarnation.</summary>
+    internal void Invalidate(VersionedTail? tail)
+    {
+        lock (_gate)
+        {
+            _tail = _tail?.Tree.Incarnation == tail?.Tree.Incarnation ? null : _tail;
+        }
+    }
+
+    /// <summary>Reads and caches the tail. The read is linearizable.</summary>
+    /// <returns>Null if the queue does not exist.</returns>
+    internal async Task<VersionedTail?> FindAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        VersionedTail? before = Tail;
+        if (await QueueTree.FindAsync(reads, client, options.Root, name, latest: true, cancellationToken) is var (tree, tail))
+        {
+            var found = new VersionedTail(tree, tail.Stat.Version, TailRecord.Parse(tail.Data));
+            Update(found);
+            return found;
+        }
+
+        Invalidate(before);
+        return null;
+    }
+
+    /// <inheritdoc cref="FindAsync(ZooKeeperClient, CancellationToken)"/>
+    internal Task<VersionedTail?> FindAsync(Deadline deadline) => store.ReadAsync(FindAsync, deadline);
+}

@@ -1,0 +1,184 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>
+/// The data of a delivery znode: the state and history of a message that has been leased or delayed. The znode lives as long as the
+/// message, so its version never restarts and a stale write cannot match it.
+/// </summary>
+internal sealed record DeliveryRecord
+{
+    /// <summary>The number of deliveries kept in the history.</summary>
+    private const int MaxDeliveries = 5;
+
+    /// <summary>The limit on the bytes of reasons and owners in the history. A nack of 100 messages must fit in one transaction.</summary>
+    private const int MaxTextBytes = 8 * 1024;
+
+    /// <summary>The message's state.</summary>
+    public DeliveryState State { get; init; }
+
+    /// <summary>The secret part of the lease id; empty if it is not leased.</summary>
+    public string Secret { get; init; } = "";
+
+    /// <summary>The duration of the lease or the delay, in milliseconds.</summary>
+    public long LeaseMs { get; init; }
+
+    /// <summary>How often the message was delivered.</summary>
+    public int DeliveryCount { get; init; }
+
+    /// <summary>When the delay elapses, in milliseconds of the <see cref="Recipes.Store.Instances.SharedClock"/>.</summary>
+    public long DueAt { get; init; }
+
+    /// <summary>
+    /// Whether the message blocks its group. The group's znode exists exactly while this is true, so no other message of the group can be
+    /// leased.
+    /// </summary>
+    public bool LeadsGroup { get; init; }
+
+    /// <summary>
+    /// The message's id before its first priority change, which is the id that its deduplication key stores; null if it never changed.
+    /// </summary>
+    public string? FirstId { get; init; }
+
+    /// <summary>The latest deliveries, including the current one; null if there was none.</summary>
+    public PastDelivery[]? Deliveries { get; init; }
+
+    /// <summary>The account that pays for this record and the message's marker: the last consumer, or the client that delayed it.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>The folder that holds the markers for a state; null for leased messages, which have no marker.</summary>
+    internal static QueueFolder? MarkOf(DeliveryState state) =>
+        state switch
+        {
+            DeliveryState.Leased => null,
+            DeliveryState.Returned => QueueFolder.Returned,
+            DeliveryState.Delayed => QueueFolder.Delayed,
+            _ => QueueFolder.Dead,
+        };
+
+    /// <summary>The state of a message with this delivery record. A message without a record is ready.</summary>
+    internal static MessageState StateOf(DeliveryRecord? delivery) =>
+        delivery?.State switch
+        {
+            null or DeliveryState.Returned => MessageState.Ready,
+            DeliveryState.Delayed => MessageState.Delayed,
+            DeliveryState.Leased => MessageState.Leased,
+            _ => MessageState.Dead,
+        };
+
+    /// <summary>Creates the record for a message's next lease.</summary>
+    /// <param name="before">The previous record; null if there is none.</param>
+    /// <param name="id">The lease id.</param>
+    /// <param name="lease">The duration of the lease.</param>
+    /// <param name="owner">The consumer's name; null for none.</param>
+    /// <param name="wallMs">The wall clock time in Unix milliseconds.</param>
+    internal static DeliveryRecord Leased(DeliveryRecord? before, DeliveryId id, TimeSpan lease, string? owner, long wallMs) =>
+        new()
+        {
+            Secret = id.Secret,
+            LeaseMs = (long)lease.TotalMilliseconds,
+            DeliveryCount = (before?.DeliveryCount ?? 0) + 1,
+            LeadsGroup = id.Message.Group is not null,
+            FirstId = before?.FirstId,
+            Deliveries = Keep([.. before?.Deliveries ?? [], new PastDelivery { AtMs = wallMs, Owner = owner }]),
+        };
+
+    /// <summary>
+    /// Returns the record after a lease ends without an acknowledgement: ready, delayed by a backoff, or dead after too many deliveries.
+    /// </summary>
+    /// <param name="settings">The queue's settings.</param>
+    /// <param name="how">Why the lease ended.</param>
+    /// <param name="reason">The reason that the consumer gave; null for none.</param>
+    /// <param name="delay">How long the message stays hidden; null for the queue's backoff.</param>
+    /// <param name="now">The shared time.</param>
+    internal DeliveryRecord Ended(QueueSettings settings, DeliveryEnd how, string? reason, TimeSpan? delay, long now)
+    {
+        bool isDead = settings.MaxDeliveries > 0 && DeliveryCount >= settings.MaxDeliveries;
+        var ended = new DeliveryRecord
+        {
+            State = isDead ? DeliveryState.Dead : DeliveryState.Returned,
+            DeliveryCount = DeliveryCount,
+            FirstId = FirstId,
+            Account = Account,
+            LeadsGroup = LeadsGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
+            // Record the outcome in the last entry of the history, if there is one.
+            Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last]
+                ? Keep([.. past, last with { Ended = how, Reason = reason }])
+                : null,
+        };
+        return isDead ? ended : ended.Delayed(delay ?? settings.BackoffAfter(DeliveryCount), now);
+    }
+
+    /// <summary>Returns the record made ready, or delayed if the delay is positive. A dead letter's delivery count is reset.</summary>
+    internal DeliveryRecord Restarted(TimeSpan delay, long now) =>
+        (
+            this with
+            {
+                State = DeliveryState.Returned,
+                Secret = "",
+                LeaseMs = 0,
+                DueAt = 0,
+                DeliveryCount = State == DeliveryState.Dead ? 0 : DeliveryCount,
+            }
+        ).Delayed(delay, now);
+
+    /// <summary>Returns the record in the delayed state, or unchanged if the delay is zero.</summary>
+    internal DeliveryRecord Delayed(TimeSpan delay, long now) =>
+        delay == TimeSpan.Zero
+            ? this
+            : this with
+            {
+                State = DeliveryState.Delayed,
+                LeaseMs = (long)delay.TotalMilliseconds,
+                DueAt = now + (long)delay.TotalMilliseconds,
+            };
+
+    /// <summary>Trims the history to its maximum length, and drops the oldest reasons and owners that exceed the size limit.</summary>
+    private static PastDelivery[] Keep(PastDelivery[] deliveries)
+    {
+        PastDelivery[] kept = deliveries[Math.Max(0, deliveries.Length - MaxDeliveries)..];
+        int capacity = MaxTextBytes;
+        for (int i = kept.Length - 1; i >= 0; i--)
+        {
+            kept[i] = kept[i] with { Reason = Fitting(kept[i].Reason), Owner = Fitting(kept[i].Owner) };
+        }
+
+        return kept;
+
+        string? Fitting(string? text) => (capacity -= JsonEncodedText.Encode(text ?? "").EncodedUtf8Bytes.Length) < 0 ? null : text;
+    }
+
+    internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, DeliveryRecordJson.Default.DeliveryRecord);
+
+    /// <summary>Parses a delivery znode's data; null if it is invalid.</summary>
+    internal static DeliveryRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, DeliveryRecordJson.Default.DeliveryRecord);
+
+    /// <summary>Hides the secret from logs.</summary>
+    public override string ToString() => $"delivery {DeliveryCount}, {State}";
+}
+
+/// <summary>The state of a message that has a delivery record.</summary>
+internal enum DeliveryState
+{
+    /// <summary>The message is leased to a consumer.</summary>
+    Leased,
+
+    /// <summary>The message is ready again, at its original queue position.</summary>
+    Returned,
+
+    /// <summary>The message is hidden until its delay elapses.</summary>
+    Delayed,
+
+    /// <summary>The message has reached its maximum number of deliveries and is a dead letter.</summary>
+    Dead,
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    UseStringEnumConverter = true
+)]
+[JsonSerializable(typeof(DeliveryRecord))]
+internal sealed partial class DeliveryRecordJson : JsonSerializerContext;

@@ -1,0 +1,101 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>
+/// The znode name of a message, which is unique within the queue's incarnation. It encodes the priority, number, expiry time and group, so
+/// a listing alone shows the delivery order and which messages have expired or share a group.
+/// </summary>
+/// <param name="Priority">0 to 9.</param>
+/// <param name="Number">Increases in enqueue order within a priority.</param>
+/// <param name="ExpiresAt">
+/// When the message's TTL expires, in milliseconds of the <see cref="Recipes.Store.Instances.SharedClock"/>; 0 for never.
+/// </param>
+/// <param name="Group">The digest of its group's id, see <see cref="GroupOf"/>; null if it has none.</param>
+internal readonly record struct MessageName(int Priority, long Number, long ExpiresAt, string? Group = null)
+{
+    /// <summary>The number of priorities. The highest, 9, is delivered first.</summary>
+    internal const int Priorities = 10;
+
+    private const int GroupLength = 16;
+    private const int NonceLength = 8;
+
+    /// <summary>
+    /// A random value chosen by the write that created the message. Restoring a backup takes the queue's numbers back. Without the nonce,
+    /// a new message would then get the id of a lost one, and a consumer that deduplicates by id would drop it.
+    /// </summary>
+    internal uint Nonce { get; init; }
+
+    internal SegmentName Segment => new(Priority, Number / SegmentName.Size);
+
+    /// <summary>The 64-bit digest of a group id. A collision only makes two groups wait for each other.</summary>
+    internal static string GroupOf(string groupId) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(groupId)))[..GroupLength];
+
+    /// <summary>Returns a random value for <see cref="Nonce"/>.</summary>
+    internal static uint NewNonce() =>
+        uint.Parse(RandomSource.Hex(NonceLength), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
+
+    /// <summary>Parses a message's znode name; null if it is malformed.</summary>
+    internal static MessageName? Parse(ReadOnlySpan<char> text)
+    {
+        Span<Range> parts = stackalloc Range[6];
+        int count = text.Split(parts, '-');
+        if (
+            count is not (3 or 4 or 5)
+            || !uint.TryParse(text[parts[0]], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint nonce)
+            || ParseNumber(text[parts[1]]) is not (>= 0 and < Priorities)
+            || ParseNumber(text[parts[2]]) is not { } number
+        )
+        {
+            return null;
+        }
+
+        long? expiresAt = count == 3 ? 0 : ParseNumber(text[parts[3]]);
+        string? group = count == 5 ? text[parts[4]].ToString() : null;
+        if (group is not null && (group.Length != GroupLength || !group.All(char.IsAsciiHexDigitLower)))
+        {
+            return null;
+        }
+
+        var name = new MessageName((int)ParseNumber(text[parts[1]])!, number, expiresAt ?? -1, group) { Nonce = nonce };
+        // Accept only the canonical spelling, so that each message has exactly one id.
+        return expiresAt is not null && text.SequenceEqual(name.ToString()) ? name : null;
+    }
+
+    /// <summary>Parses the names in a listing, skipping malformed ones.</summary>
+    internal static IEnumerable<MessageName> ParseAll(IEnumerable<string>? names) =>
+        (names ?? []).Select(name => Parse(name)).OfType<MessageName>();
+
+    /// <summary>Whether the message's TTL has expired at the given shared time.</summary>
+    internal bool HasExpired(long now) => ExpiresAt != 0 && ExpiresAt <= now;
+
+    public override string ToString() =>
+        Group is not null ? string.Create(CultureInfo.InvariantCulture, $"{Nonce:x8}-{Priority}-{Number}-{ExpiresAt}-{Group}")
+        : ExpiresAt == 0 ? string.Create(CultureInfo.InvariantCulture, $"{Nonce:x8}-{Priority}-{Number}")
+        : string.Create(CultureInfo.InvariantCulture, $"{Nonce:x8}-{Priority}-{Number}-{ExpiresAt}");
+
+    private static long? ParseNumber(ReadOnlySpan<char> text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+}
+
+/// <summary>A range of message numbers of one priority that share a directory, which bounds the size of a listing.</summary>
+internal readonly record struct SegmentName(int Priority, long Index)
+{
+    /// <summary>The number of message numbers in a segment.</summary>
+    internal const int Size = 1_024;
+
+    /// <summary>The first message number after the segment.</summary>
+    internal long End => (Index + 1) * Size;
+
+    /// <summary>Null if it is not the name of a segment, which is spelled like a message name without the nonce.</summary>
+    internal static SegmentName? Parse(string text) =>
+        MessageName.Parse($"00000000-{text}") is { ExpiresAt: 0, Group: null } parsed
+            ? new SegmentName(parsed.Priority, parsed.Number)
+            : null;
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Priority}-{Index}");
+}

@@ -1,0 +1,17 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>Serializes the outcome of a queue request for its idempotency record: a list of message ids or lease ids.</summary>
+internal static class QueueOutcome
+{
+    internal static byte[] Of(IEnumerable<string> ids) =>
+        JsonSerializer.SerializeToUtf8Bytes([.. ids], QueueOutcomeJson.Default.StringArray);
+
+    internal static IReadOnlyList<string> Parse(ReadOnlyMemory<byte> outcome) =>
+        JsonSerializer.Deserialize(outcome.Span, QueueOutcomeJson.Default.StringArray)!;
+}
+
+[JsonSerializable(typeof(string[]))]
+internal sealed partial class QueueOutcomeJson : JsonSerializerContext;

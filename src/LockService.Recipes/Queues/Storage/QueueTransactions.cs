@@ -1,0 +1,84 @@
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+using LockService.Recipes.Store.Commit;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>Runs a request's change to one queue on the <see cref="TransactionRunner"/>, which retries conflicts until the deadline.</summary>
+/// <remarks>
+/// A queue is a tree of znodes rather than one document, and which of them a request needs depends on what it finds. So the request
+/// supplies a function that reads and decides, and returns a <see cref="QueuePlan{T}"/>. The function runs once per attempt. It must put a
+/// version check on everything that the plan depends on, and must not reject a request on cached state.
+/// </remarks>
+internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter writer)
+{
+    /// <summary>Runs a change that writes the tail. It pauses this instance's enqueues, to which it would otherwise lose every race.</summary>
+    /// <returns>The result of the last plan.</returns>
+    internal Task<T> ChangeTailAsync<T>(
+        LocalQueue queue,
+        Func<Task<QueuePlan<T>>> plan,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) =>
+        RunAsync(new Participant<T>(queue.Cache.Pointer, writer, plan, queue.Enqueues.RequestExclusiveAccess), deadline, cancellationToken);
+
+    /// <summary>Runs a change to existing messages. It runs concurrently with enqueues.</summary>
+    /// <returns>The result of the last plan.</returns>
+    internal Task<T> ChangeMessagesAsync<T>(
+        LocalQueue queue,
+        Func<Task<QueuePlan<T>>> plan,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) => RunAsync(new Participant<T>($"{queue.Cache.Pointer}/leases", writer, plan, requestAccess: null), deadline, cancellationToken);
+
+    private async Task<T> RunAsync<T>(Participant<T> participant, Deadline deadline, CancellationToken cancellationToken)
+    {
+        // If the plan's idempotency record already exists, nothing is written, and IdempotentRequests returns the recorded result instead.
+        await runner.RunAsync([participant], () => participant.Plan.AddTo is not null, _ => { }, deadline, cancellationToken);
+        return participant.Plan.Result;
+    }
+
+    private sealed class Participant<T>(
+        string resource,
+        QueueWriter writer,
+        Func<Task<QueuePlan<T>>> plan,
+        Func<ExclusiveAccess>? requestAccess
+    ) : TransactionParticipant(resource)
+    {
+        private AtomicWrite? _write;
+
+        internal QueuePlan<T> Plan { get; private set; }
+
+        internal override bool MayBeStale => false;
+
+        internal override ExclusiveAccess? RequestExclusiveAccess() => requestAccess?.Invoke();
+
+        internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) => Plan = await plan();
+
+        internal override void AddTo(AtomicWrite write)
+        {
+            _write = write;
+            Plan.AddTo!(write);
+        }
+
+        internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
+        {
+            writer.TryCorrectDirectories(write, rejection);
+            return Task.CompletedTask;
+        }
+
+        internal override void OnCommitted(CommitResult written)
+        {
+            writer.OnCommitted(_write!);
+            Plan.OnCommitted?.Invoke(written);
+        }
+    }
+}
+
+/// <summary>The decision of one attempt to change a queue.</summary>
+/// <param name="Result">The request's result, provided that the write commits or there is none.</param>
+/// <param name="AddTo">Adds the operations, including the idempotency record; null if there is nothing to write.</param>
+/// <param name="OnCommitted">Updates this instance's caches and timers after the commit.</param>
+internal readonly record struct QueuePlan<T>(T Result, Action<AtomicWrite>? AddTo = null, Action<CommitResult>? OnCommitted = null);

@@ -1,0 +1,159 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>
+/// The znode paths of one incarnation of a queue. A queue that is deleted and re-created gets a new incarnation, so delayed writes to the
+/// old one cannot reach it.
+/// </summary>
+/// <param name="Root">The service's root.</param>
+/// <param name="Name">The queue's name.</param>
+/// <param name="Incarnation">16 random hexadecimal digits.</param>
+internal readonly record struct QueueTree(string Root, string Name, string Incarnation)
+{
+    internal const int IncarnationLength = 16;
+
+    private static readonly string[] s_folders = [.. Enum.GetNames<QueueFolder>().Select(name => name.ToLowerInvariant())];
+
+    /// <summary>The znode that maps the queue's name to its incarnation. The queue exists as long as this znode does.</summary>
+    internal string Pointer => $"{Pointers(Root)}/{ResourceName.ToNode(Name)}";
+
+    internal string Backlog => $"{Backlogs(Root)}/{Incarnation}";
+
+    /// <summary>
+    /// The znode with the <see cref="TailRecord"/>. It is deleted together with the pointer, so a write that checks it fails once the queue
+    /// is deleted.
+    /// </summary>
+    internal string Tail => $"{Backlog}/tail";
+
+    /// <summary>
+    /// Written whenever a message becomes ready again, which notifies the instances with waiting consumers. It also carries each
+    /// <see cref="Dequeueing.TurnNotice"/>.
+    /// </summary>
+    internal string Returns => $"{Backlog}/returns";
+
+    /// <summary>See <see cref="Deduplication"/>.</summary>
+    internal string Keys => $"{Backlog}/keys";
+
+    /// <summary>The parent of the znodes of blocked groups. It is created with the first one.</summary>
+    internal string Groups => $"{Backlog}/groups";
+
+    /// <summary>
+    /// The znode whose version counts pauses and resumes, and also changes when the queue is deleted. Dequeues check this version, because
+    /// the tail's version changes with every enqueue.
+    /// </summary>
+    internal string Pauses => Folder(Recipes.Queues.Storage.QueueFolder.Deliveries);
+
+    /// <summary>Returns the paths of a new incarnation.</summary>
+    internal static QueueTree New(string root, string name) => new(root, name, RandomSource.Hex(IncarnationLength));
+
+    /// <summary>Finds a queue by its name.</summary>
+    /// <returns>The queue's paths and its tail znode; null if the queue does not exist.</returns>
+    /// <exception cref="WrongKindException">The pointer names an incarnation that has no tail.</exception>
+    internal static async Task<(QueueTree Tree, NodeData Tail)?> FindAsync(
+        BatchedReads reads,
+        ZooKeeperClient client,
+        string root,
+        string name,
+        bool latest,
+        CancellationToken cancellationToken
+    )
+    {
+        var pointer = new QueueTree(root, name, "");
+        QueueTree? withoutTail = null;
+        while (
+            await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellationToken)
+                is [{ Data.Length: IncarnationLength } incarnation]
+        )
+        {
+            QueueTree tree = pointer with { Incarnation = System.Text.Encoding.ASCII.GetString(incarnation.Data.Span) };
+            if (tree == withoutTail)
+            {
+                // The service deletes the pointer and the tail in one transaction, so the same pointer cannot outlive its tail.
+                throw tree.Damaged(tree.Tail);
+            }
+
+            if (await reads.GetDataAsync(client, [tree.Tail], latest: false, cancellationToken) is [{ } tail])
+            {
+                return (tree, tail);
+            }
+
+            // The queue was deleted between the two reads, and may have been created again.
+            withoutTail = tree;
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether a path is a segment or a shard of keys or groups, which are the directories two levels below a backlog.</summary>
+    internal static bool IsSegment(string path)
+    {
+        const string backlogs = "/backlogs/";
+        int incarnation = path.LastIndexOf(backlogs, StringComparison.Ordinal) + backlogs.Length;
+        return incarnation >= backlogs.Length && path.AsSpan(incarnation).Count('/') == 2;
+    }
+
+    internal static string Pointers(string root) => $"{root}/queues";
+
+    internal static string Backlogs(string root) => $"{root}/backlogs";
+
+    /// <summary>Parses the path of a delivery znode. The queue's name is not in the path and is left empty.</summary>
+    internal static (QueueTree Tree, MessageName Name) OfDelivery(string root, string path)
+    {
+        string[] parts = path[(Backlogs(root).Length + 1)..].Split('/');
+        return (new QueueTree(root, "", parts[0]), MessageName.Parse(parts[^1])!.Value);
+    }
+
+    /// <summary>The error for a queue that lacks one of its fixed znodes. Retrying cannot help, so operations fail at once.</summary>
+    internal WrongKindException Damaged(string missingPath) =>
+        new(
+            $"The queue's znode {missingPath} was deleted by another program. Delete {Pointer} and {Tail} in ZooKeeper to discard the queue."
+        )
+        {
+            Znode = missingPath,
+        };
+
+    internal string Folder(QueueFolder folder) => $"{Backlog}/{s_folders[(int)folder]}";
+
+    internal string Segment(QueueFolder folder, SegmentName segment) => $"{Backlog}/{s_folders[(int)folder]}/{segment}";
+
+    internal string Node(QueueFolder folder, MessageName name) => $"{Backlog}/{s_folders[(int)folder]}/{name.Segment}/{name}";
+
+    internal string Message(MessageName name) => Node(Recipes.Queues.Storage.QueueFolder.Messages, name);
+
+    internal string Delivery(MessageName name) => Node(Recipes.Queues.Storage.QueueFolder.Deliveries, name);
+
+    /// <summary>The znode that exists while a message blocks this message's group. Its data is the blocking message's name.</summary>
+    internal string Group(MessageName name) => $"{Groups}/{name.Group.AsSpan(0, 2)}/{name.Group}";
+
+    /// <summary>
+    /// Starts a write that fails if the queue has been deleted, or, given a pause count, if the queue has been paused or resumed since.
+    /// </summary>
+    internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? pauses = null)
+    {
+        var write = new AtomicWrite(Backlog) { OnLateCommit = onLateCommit };
+        return pauses is { } count ? write.Check(Pauses, count) : write.Check(Tail, -1);
+    }
+}
+
+/// <summary>The directories of a backlog, named in lower case. Each contains segments, whose children are named after messages.</summary>
+internal enum QueueFolder
+{
+    /// <summary>The immutable messages, with header and body.</summary>
+    Messages,
+
+    /// <summary>The <see cref="DeliveryRecord"/> of each message that has been leased or delayed.</summary>
+    Deliveries,
+
+    /// <summary>Markers for the messages that are ready again.</summary>
+    Returned,
+
+    /// <summary>Markers for the delayed messages.</summary>
+    Delayed,
+
+    /// <summary>Markers for the dead letters.</summary>
+    Dead,
+}

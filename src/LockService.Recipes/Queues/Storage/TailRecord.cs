@@ -1,0 +1,51 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
+
+namespace LockService.Recipes.Queues.Storage;
+
+/// <summary>
+/// The data of a queue's tail znode: the next message numbers and the settings. Every enqueue writes it with a version check.
+/// </summary>
+internal sealed record TailRecord
+{
+    internal static readonly string UnreadableError = WrongKindException.UnreadableData("queues");
+
+    /// <summary>For each priority the number of its next message.</summary>
+    public IReadOnlyList<long> Next { get; init; } = new long[MessageName.Priorities];
+
+    /// <summary>The queue's settings.</summary>
+    public QueueSettings Settings { get; init; } = new();
+
+    /// <summary>How often the queue was paused or resumed: see <see cref="QueueTree.Pauses"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Pauses { get; init; }
+
+    /// <summary>Whether a message with a TTL was ever enqueued. If not, a full queue need not be searched for expired messages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasTtl { get; init; }
+
+    /// <summary>Whether deliveries are paused.</summary>
+    internal bool IsPaused => Pauses % 2 == 1;
+
+    /// <summary>How many messages were ever enqueued.</summary>
+    internal long Enqueued => Next.Sum();
+
+    internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.TailRecord);
+
+    /// <summary>Returns null if the data is not a tail.</summary>
+    internal static TailRecord? TryParse(ReadOnlyMemory<byte> data) =>
+        StoredJson.Parse(data, TailRecordJson.Default.TailRecord) is { Next.Count: MessageName.Priorities, Settings: not null } tail
+            ? tail
+            : null;
+
+    /// <exception cref="WrongKindException">The data is not a tail.</exception>
+    internal static TailRecord Parse(ReadOnlyMemory<byte> data) => TryParse(data) ?? throw new WrongKindException(UnreadableError);
+}
+
+/// <summary>A queue's tail as it was read or written.</summary>
+internal sealed record VersionedTail(QueueTree Tree, int Version, TailRecord Record);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(TailRecord))]
+internal sealed partial class TailRecordJson : JsonSerializerContext;

@@ -1,0 +1,74 @@
+using System.Diagnostics.Metrics;
+using LockService.Recipes.Queues.Storage;
+
+namespace LockService.Recipes.Queues.Telemetry;
+
+/// <summary>The metrics of message state changes and waiting times. They are never tagged with a queue name.</summary>
+internal sealed class QueueMetrics
+{
+    private readonly Histogram<double> _waited;
+
+    /// <summary>The counts, indexed by <see cref="MessageEvent"/>.</summary>
+    private readonly long[] _events = new long[Enum.GetValues<MessageEvent>().Length];
+
+    public QueueMetrics(Meter meter)
+    {
+        _waited = meter.CreateHistogram(
+            "lockservice.queues.wait",
+            "s",
+            "Time from enqueue to first delivery",
+            null,
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 60, 300, 1_800, 7_200, 86_400] }
+        );
+        meter.CreateObservableCounter(
+            "lockservice.queues.messages",
+            () => Enum.GetValues<MessageEvent>().Select(Measure),
+            "{message}",
+            "Message state changes, by event: enqueued, leased, returned, delayed, dead, removed (acknowledged or expired)"
+        );
+    }
+
+    /// <summary>Counts enqueued messages.</summary>
+    internal void Enqueued(int messages) => Interlocked.Add(ref _events[(int)MessageEvent.Enqueued], messages);
+
+    /// <summary>Counts a transition to a state; null for a deletion.</summary>
+    internal void Moved(DeliveryState? state) =>
+        Interlocked.Increment(
+            ref _events[
+                (int)(
+                    state switch
+                    {
+                        DeliveryState.Leased => MessageEvent.Leased,
+                        DeliveryState.Returned => MessageEvent.Returned,
+                        DeliveryState.Delayed => MessageEvent.Delayed,
+                        DeliveryState.Dead => MessageEvent.Dead,
+                        _ => MessageEvent.Removed,
+                    }
+                )
+            ]
+        );
+
+    /// <summary>Records how long a message waited for its first delivery.</summary>
+    /// <param name="deliveries">The delivery count, including this delivery.</param>
+    /// <param name="age">The time since the message was enqueued.</param>
+    internal void Delivered(int deliveries, TimeSpan age)
+    {
+        if (deliveries == 1)
+        {
+            _waited.Record(Math.Max(0, age.TotalSeconds));
+        }
+    }
+
+    private Measurement<long> Measure(MessageEvent one) =>
+        new(Interlocked.Read(ref _events[(int)one]), new KeyValuePair<string, object?>("event", one.ToString().ToLowerInvariant()));
+
+    private enum MessageEvent
+    {
+        Enqueued,
+        Leased,
+        Returned,
+        Delayed,
+        Dead,
+        Removed,
+    }
+}

@@ -1,0 +1,66 @@
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Telemetry;
+
+namespace LockService.Recipes.Queues.Telemetry;
+
+/// <summary>
+/// The message counts of all queues, as of the last sweep. Only the elected instance reports them, so they can be summed over instances.
+/// </summary>
+internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions options, TimeProvider clock)
+{
+    private volatile Finding[] _last = [];
+
+    /// <summary>The totals for each metric label and for the unlabelled queues; empty if this instance has not swept recently.</summary>
+    internal IEnumerable<Finding> Last => _last.Where(last => clock.GetElapsedTime(last.CountedAt) < 3 * options.SweepInterval);
+
+    internal async Task CountAsync(CancellationToken cancellationToken)
+    {
+        var labels = new NameLabels(options, "queues");
+        Dictionary<string, Finding> findings = labels
+            .All.Prepend("")
+            .ToDictionary(label => label, label => new Finding(label, clock.GetTimestamp()));
+        string? after = "";
+        while (after is not null)
+        {
+            (IReadOnlyList<QueueState> page, after) = await listing.ReadAsync(
+                new ListPage("", after, ListPage.MaxLimit),
+                cancellationToken
+            );
+            foreach (IGrouping<string, QueueState> queues in page.GroupBy(queue => labels.Find(queue.Name) ?? ""))
+            {
+                Finding found = findings[queues.Key];
+                findings[queues.Key] = found with
+                {
+                    Ready = found.Ready + queues.Sum(queue => queue.Ready),
+                    Paused = found.Paused + queues.Count(queue => queue.IsPaused),
+                    Dead = found.Dead + queues.Sum(queue => queue.DeadLettered),
+                    Oldest = queues
+                        .Where(queue => queue.Ready > 0)
+                        .Select(queue => queue.OldestAge ?? TimeSpan.Zero)
+                        .Append(found.Oldest)
+                        .Max(),
+                };
+            }
+        }
+
+        _last = [.. findings.Values];
+    }
+
+    /// <param name="Label">The metric label of the queues that were counted; empty for the unlabelled queues.</param>
+    /// <param name="CountedAt">When the queues were counted, as a monotonic timestamp.</param>
+    internal sealed record Finding(string Label, long CountedAt)
+    {
+        /// <summary>The number of ready messages.</summary>
+        internal long Ready { get; init; }
+
+        /// <summary>The number of dead letters.</summary>
+        internal long Dead { get; init; }
+
+        /// <summary>The number of paused queues.</summary>
+        internal long Paused { get; init; }
+
+        /// <summary>The age of the oldest message among the queues that have ready messages.</summary>
+        internal TimeSpan Oldest { get; init; }
+    }
+}

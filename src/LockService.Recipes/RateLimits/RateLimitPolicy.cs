@@ -1,0 +1,33 @@
+using LockService.Recipes.Calendars;
+
+namespace LockService.Recipes.RateLimits;
+
+/// <summary>The parameters of a rate limit, which every request supplies.</summary>
+/// <param name="Limit">The number of tokens per window or period.</param>
+/// <param name="WindowMs">The length of the window; 0 for a calendar period.</param>
+/// <param name="Burst">The capacity of a <see cref="TokenBucket"/>; null for a <see cref="SlidingWindow"/>.</param>
+/// <param name="Period">The calendar period; null for a window.</param>
+internal readonly record struct RateLimitPolicy(long Limit, long WindowMs, long? Burst, CalendarPeriod? Period)
+{
+    /// <summary>Whether times are on the wall clock of ZooKeeper's leader instead of the shared clock.</summary>
+    internal bool IsCalendar => Period is not null;
+
+    /// <summary>The most tokens that can be taken at once.</summary>
+    internal long Capacity => Burst ?? Limit;
+
+    /// <summary>When tokens taken at a time stop counting in a window or period.</summary>
+    internal long ExpiryOf(long takenAt) => Period?.EndOf(takenAt) ?? takenAt + WindowMs;
+
+    /// <summary>
+    /// Whether one meter can serve both policies. The log of a sliding window does not depend on the limit; a bucket does.
+    /// </summary>
+    internal bool SharesMeterWith(RateLimitPolicy other) => Burst is null ? this with { Limit = other.Limit } == other : this == other;
+}
+
+/// <summary>The present time on both clocks, in milliseconds.</summary>
+/// <param name="Shared">The <see cref="Recipes.Store.Instances.SharedClock"/>, for windows.</param>
+/// <param name="Wall">The wall clock of ZooKeeper's leader, for calendar periods.</param>
+internal readonly record struct RateLimitTime(long Shared, long Wall)
+{
+    internal long For(RateLimitPolicy policy) => policy.IsCalendar ? Wall : Shared;
+}

@@ -1,0 +1,419 @@
+using System.Text.Json;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.RateLimits;
+
+/// <summary>
+/// Rate limits that hold across all instances. No window or calendar period grants more than the limit; with a burst, no window grants more
+/// than the limit plus the burst.
+/// </summary>
+/// <remarks>
+/// <code>
+/// &lt;root&gt;/rate-limits/&lt;name&gt;   persistent; data = <see cref="RateLimit"/> (see <see cref="RateLimitKind"/>); absent if idle
+/// &lt;root&gt;/refilled             created and deleted in one transaction, to notify waiters of a refund
+/// </code>
+/// <list type="number">
+/// <item>Advance the meter to the present and take the tokens, with a version check. Concurrent takes on one instance share a write.</item>
+/// <item>If the tokens will be available within the caller's wait, reserve them now and respond when they are due. Waiters are thus served
+/// in arrival order across instances, and need no znode.</item>
+/// <item>A waiter that leaves cancels its reservation, unless it has an idempotency key and may retry. The reservations of an instance that
+/// crashes are lost.</item>
+/// <item>A refund or reset moves all reservations forward and notifies the waiters, which then read their new due time.</item>
+/// <item>The sweep deletes limits in which no token counts any more.</item>
+/// </list>
+/// <para>
+/// Sources: <see cref="SlidingWindow"/> and <see cref="TokenBucket"/> name theirs. Time is handled like Spanner's commit wait: a take is
+/// decided at the upper bound of the <see cref="SharedClock"/>, and the response is held until the lower bound has reached the due time.
+/// </para>
+/// <para>
+/// Not guaranteed: a take from several limits counts in each from its own due time, although the caller is released at the latest of them.
+/// Likewise, a waiter whose instance misses a refund is released at its original due time. Both may act together with later callers.
+/// </para>
+/// </remarks>
+public sealed class RateLimitRecipe
+{
+    /// <summary>The maximum number of limits in one request.</summary>
+    public const int MaxAtOnce = 100;
+
+    /// <summary>How much longer a waiter waits if the shared clock ran slower than its local timer.</summary>
+    private const long MaxExtraWaitMs = 100;
+
+    private readonly TransactionRunner _transactions;
+    private readonly IdempotentRequests _idempotency;
+    private readonly SharedClock _sharedClock;
+    private readonly InstanceLifetime _lifetime;
+    private readonly TimeProvider _clock;
+    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents;
+    private readonly FeedRegistry<DocumentEvent> _feeds;
+    private readonly string _refundNoticePath;
+
+    internal RateLimitRecipe(
+        DocumentDirectoryFactory directories,
+        TransactionRunner transactions,
+        IdempotentRequests idempotency,
+        StoreQuotas quotas,
+        Sweeps sweeps,
+        SharedClock sharedClock,
+        InstanceLifetime lifetime,
+        CoordinationOptions options,
+        TimeProvider clock,
+        FeedRegistry<DocumentEvent> feeds
+    )
+    {
+        _transactions = transactions;
+        _idempotency = idempotency;
+        _sharedClock = sharedClock;
+        _lifetime = lifetime;
+        _clock = clock;
+        _documents = directories.Create(RateLimitKind.Instance);
+        _feeds = feeds;
+        _refundNoticePath = $"{options.Root}/refilled";
+        quotas.RegisterCleanup(_documents.Path, _documents.RemoveObsoleteAsync);
+        sweeps.Add("the limits", _documents.SweepAsync);
+    }
+
+    /// <summary>The time at which takes are decided.</summary>
+    private RateLimitTime Latest => new(_sharedClock.Latest, _sharedClock.WallMs);
+
+    /// <summary>The time that has certainly been reached.</summary>
+    private RateLimitTime Now => new(_sharedClock.Now, _sharedClock.WallMs);
+
+    /// <summary>Takes tokens from a limit, waiting up to <see cref="TakeOptions.Wait"/> for them.</summary>
+    /// <param name="name">The limit; see <see cref="ResourceName"/>.</param>
+    /// <param name="options">The cost and the parameters of the limit.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting. Without an idempotency key, the reservation is cancelled if possible.</param>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of waiters. Nothing was taken.</exception>
+    /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
+    public async Task<TakeResult> TakeAsync(string name, TakeOptions options, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.ThrowIfInvalid();
+        using RefundListener refunds = await ListenForRefundsAsync(options.Wait, cancellationToken);
+        await _sharedClock.KnownAsync(cancellationToken);
+        DocumentResult<TakeOutcome> taken = await _documents.ChangeAsync(
+            name,
+            limit => options.ApplyTo(limit.Content, Latest),
+            endsWrite: false,
+            answer => answer,
+            key,
+            cancellationToken
+        );
+        TakeOutcome outcome = taken.IsEffective
+            ? (await WaitUntilDueAsync([(name, options)], [taken.Outcome], refunds, key, cancellationToken))[0]
+            : taken.Outcome;
+        return TakeResult.Of(name, outcome, isAllowed: taken.IsEffective || options.Cost == 0, Now.For(options.Policy));
+    }
+
+    /// <summary>Takes tokens from several limits atomically: from all of them or from none.</summary>
+    /// <param name="limits">1 to <see cref="MaxAtOnce"/> limits with distinct names.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting. Without an idempotency key, the reservations are cancelled if possible.</param>
+    /// <returns>One result per limit, in the same order. If any is not allowed, nothing was taken.</returns>
+    /// <inheritdoc cref="TakeAsync" path="/exception"/>
+    public async Task<IReadOnlyList<TakeResult>> TakeAllAsync(
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(limits);
+        ArgumentOutOfRangeException.ThrowIfZero(limits.Count);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, MaxAtOnce);
+        foreach ((_, TakeOptions options) in limits)
+        {
+            options.ThrowIfInvalid();
+        }
+
+        using RefundListener refunds = await ListenForRefundsAsync(limits.Max(limit => limit.Options.Wait), cancellationToken);
+        await _sharedClock.KnownAsync(cancellationToken);
+        (bool isTaken, TakeOutcome[] outcomes) = await _idempotency.RunAsync(
+            key,
+            (record, deadline) => CommitTakeAllAsync(limits, record, deadline),
+            outcome => (true, JsonSerializer.Deserialize(outcome.Json.Span, TakeOutcomeJson.Default.TakeOutcomeArray)!)
+        );
+        if (isTaken)
+        {
+            outcomes = await WaitUntilDueAsync(limits, outcomes, refunds, key, cancellationToken);
+        }
+
+        return
+        [
+            .. limits.Zip(outcomes, (limit, outcome) =>
+                TakeResult.Of(limit.Name, outcome, isTaken || limit.Options.Allows(outcome), Now.For(limit.Options.Policy))
+            ),
+        ];
+    }
+
+    /// <summary>Resets a limit: granted tokens are forgotten, and waiters are served earlier in the same order.</summary>
+    /// <returns>False if the limit had no stored state.</returns>
+    /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
+    public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellationToken) =>
+        _documents.RemovingUnreadableAsync(name, () => RefundAsync(name, limit => limit.Reset(Latest), key, cancellationToken), true);
+
+    /// <summary>Gives back tokens that were taken but not used. At most the tokens that still count are returned.</summary>
+    /// <returns>False if the limit had no stored state.</returns>
+    /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
+    public Task<bool> GiveBackAsync(string name, long cost, KeyedRequest? key, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(cost, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(cost, TakeOptions.MaxLimit);
+        return RefundAsync(name, limit => limit.Refund(cost, Latest), key, cancellationToken);
+    }
+
+    /// <summary>Reads a limit under the parameters of the last successful take. The read is linearizable.</summary>
+    /// <returns>Null if nothing was taken recently.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="WrongKindException">The znode does not contain a rate limit.</exception>
+    public async Task<RateLimitState?> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        await _sharedClock.KnownAsync(cancellationToken);
+        return (await _documents.GetAsync(name, cancellationToken)).Content is { } limit ? ToState(name, limit) : null;
+    }
+
+    /// <summary>Lists the limits from which tokens were taken recently, sorted by name.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<RateLimitState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        await _sharedClock.KnownAsync(cancellationToken);
+        return (await _documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken)).Select(item =>
+            ToState(item.Name, item.Document.Content!)
+        );
+    }
+
+    /// <summary>Step 4.</summary>
+    private async Task<bool> RefundAsync(
+        string name,
+        Func<RateLimit, RateLimit?> refund,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        await _sharedClock.KnownAsync(cancellationToken);
+        return await _documents.ChangeAsync(
+            name,
+            Apply,
+            endsWrite: false,
+            answer => answer.IsEffective,
+            key?.WithReserve(),
+            cancellationToken
+        );
+
+        Decision<RateLimit?, TakeOutcome> Apply(DocumentNode<RateLimit?> document)
+        {
+            if (document.Content is not { } before)
+            {
+                return default;
+            }
+
+            RateLimit? after = refund(before);
+            return new(true, after, default) { ExtraOperations = after?.HasShiftedSince(before) == true ? AddRefundNotice : null };
+        }
+
+        void AddRefundNotice(AtomicWrite write) =>
+            write.Create(_refundNoticePath, default, CreateMode.Persistent).Delete(_refundNoticePath, -1);
+    }
+
+    private async Task<(bool IsTaken, TakeOutcome[] Outcomes)> CommitTakeAllAsync(
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        IdempotencyRecord? record,
+        Deadline deadline
+    )
+    {
+        DocumentParticipant<RateLimit?, TakeOutcome>[] documents = [.. limits.Select(limit => _documents.Enlist(limit.Name))];
+        var outcomes = new TakeOutcome[limits.Count];
+        CommitResult? written = await _transactions.RunAsync(
+            documents,
+            Decide,
+            write => record?.AddTo(write, JsonSerializer.SerializeToUtf8Bytes(outcomes, TakeOutcomeJson.Default.TakeOutcomeArray)),
+            deadline
+        );
+        return (written is not null, outcomes);
+
+        bool Decide()
+        {
+            RateLimitTime time = Latest;
+            bool[] allows =
+            [
+                .. limits.Zip(documents, (limit, document) =>
+                    limit.Options.Allows(limit.Options.ApplyTo(document.Read().Content, time).Outcome)
+                ),
+            ];
+            bool allAllow = !allows.Contains(false);
+            for (int i = 0; i < limits.Count; i++)
+            {
+                // If one limit rejects the take, the others are only read, so that their results show the tokens as still available.
+                TakeOptions options = allAllow || !allows[i] ? limits[i].Options : limits[i].Options with { Cost = 0 };
+                outcomes[i] = documents[i].Apply(document => options.ApplyTo(document.Content, time)).Outcome;
+            }
+
+            return allAllow && limits.Any(limit => limit.Options.Cost > 0);
+        }
+    }
+
+    /// <summary>Subscribes before the take, so that no refund between the take and the wait is missed.</summary>
+    private async ValueTask<RefundListener> ListenForRefundsAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        new(
+            wait == TimeSpan.Zero
+                ? null
+                : await _feeds.ListenAsync(_refundNoticePath, () => new DocumentFeed(_refundNoticePath), cancellationToken)
+        );
+
+    /// <summary>
+    /// Steps 2 and 3: waits until all tokens are due. A take without a reservation may wait briefly too, if it was decided at a time that
+    /// this instance has not certainly reached.
+    /// </summary>
+    /// <returns>The outcomes, updated for refunds.</returns>
+    private async Task<TakeOutcome[]> WaitUntilDueAsync(
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        TakeOutcome[] outcomes,
+        RefundListener refunds,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _lifetime.Draining);
+        long started = _clock.GetTimestamp();
+
+        // A retry may have missed a refund while it was disconnected.
+        bool mustRefresh = key is { Replayed: true };
+        long remainingMs = RemainingMs();
+        while (remainingMs > 0)
+        {
+            bool wasRefunded = mustRefresh || await refunds.WaitAsync(TimeSpan.FromMilliseconds(remainingMs), _clock, stop.Token);
+            mustRefresh = false;
+            if (wasRefunded)
+            {
+                outcomes = await RefreshAsync(limits, outcomes, stop.Token);
+            }
+
+            if (stop.IsCancellationRequested)
+            {
+                if (key is null)
+                {
+                    await CancelReservationsAsync(limits, outcomes);
+                }
+
+                cancellationToken.ThrowIfCancellationRequested();
+                throw new DrainingException();
+            }
+
+            long waitedMs = remainingMs;
+            remainingMs = RemainingMs();
+            if (!wasRefunded && remainingMs > Math.Min(waitedMs / 2, MaxExtraWaitMs))
+            {
+                // The shared clock has stopped, as it does while ZooKeeper is unavailable. The whole wait has passed in real time.
+                break;
+            }
+        }
+
+        return outcomes;
+
+        long RemainingMs()
+        {
+            RateLimitTime now = Now;
+            long elapsedMs = (long)_clock.GetElapsedTime(started).TotalMilliseconds;
+            long longest = 0;
+            for (int i = 0; i < limits.Count; i++)
+            {
+                // A cost of 0 only reads the limit and reserves nothing. If that limit is overdrawn, its due time may be a month away.
+                if (limits[i].Options.Cost == 0)
+                {
+                    continue;
+                }
+
+                RateLimitPolicy policy = limits[i].Options.Policy;
+                long untilDueMs = outcomes[i].DueAt - now.For(policy);
+
+                // A wall clock that steps back must not extend the wait.
+                longest = Math.Max(longest, policy.IsCalendar ? Math.Min(untilDueMs, outcomes[i].WaitMs - elapsedMs) : untilDueMs);
+            }
+
+            return longest;
+        }
+    }
+
+    private async Task<TakeOutcome[]> RefreshAsync(
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        TakeOutcome[] outcomes,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            DocumentNode<RateLimit?>[] documents = await Task.WhenAll(
+                limits.Select(limit => _documents.GetAsync(limit.Name, cancellationToken))
+            );
+            return [.. outcomes.Select((outcome, i) => outcome.Refresh(documents[i].Content, limits[i].Options.Policy, Now))];
+        }
+        catch (Exception e) when (e is StoreUnavailableException or OperationCanceledException)
+        {
+            // The original due times are still valid, although they may be later than necessary.
+            return outcomes;
+        }
+    }
+
+    private Task CancelReservationsAsync(IReadOnlyList<(string Name, TakeOptions Options)> limits, TakeOutcome[] outcomes) =>
+        Task.WhenAll(
+            limits.Zip(outcomes, (limit, outcome) =>
+                _documents.CompensateAsync(limit.Name, document => limit.Options.Undo(document.Content, outcome))
+            )
+        );
+
+    private RateLimitState ToState(string name, RateLimit limit)
+    {
+        RateLimitPolicy policy = limit.Meters[0].Policy;
+        RateMeter meter = RateLimit.MeterFor(limit, policy, Now);
+        return new RateLimitState(
+            name,
+            policy.Limit,
+            TimeSpan.FromMilliseconds(policy.WindowMs),
+            policy.Capacity,
+            meter.Remaining,
+            TimeSpan.FromMilliseconds(meter.ResetMs),
+            policy.Period
+        );
+    }
+
+    /// <summary>One request's subscription to the refund notices of all limits.</summary>
+    /// <param name="listener">Null for a request that does not wait; it is never notified.</param>
+    private sealed class RefundListener(FeedRegistry<DocumentEvent>.Listener? listener) : IDisposable
+    {
+        private static readonly Task s_never = new TaskCompletionSource().Task;
+
+        private Task _nextNotice = NextNotice(listener?.Feed.Log);
+
+        public void Dispose() => listener?.Dispose();
+
+        /// <summary>Waits for a notice that arrived after the subscription, or after the last notice that this method reported.</summary>
+        /// <returns>False on timeout or cancellation.</returns>
+        internal async Task<bool> WaitAsync(TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken)
+        {
+            await _nextNotice.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!_nextNotice.IsCompleted)
+            {
+                return false;
+            }
+
+            _nextNotice = NextNotice(listener?.Feed.Log);
+            return true;
+        }
+
+        private static Task NextNotice(EventLog<DocumentEvent>? log) => log?.ReadAfter(log.End).Grown ?? s_never;
+    }
+}

@@ -1,0 +1,39 @@
+using LockService.Recipes.Calendars;
+
+namespace LockService.Recipes.RateLimits;
+
+/// <summary>The result of a take from one rate limit.</summary>
+/// <param name="Name">The name of the limit.</param>
+/// <param name="IsAllowed">False if the tokens were not available within the wait. Nothing was taken then.</param>
+/// <param name="Remaining">The tokens that can now be taken without waiting.</param>
+/// <param name="RetryAfter">The time until enough tokens are available; zero if the take was allowed.</param>
+/// <param name="Reset">The time until the whole limit is available again, if nothing more is taken.</param>
+public sealed record TakeResult(string Name, bool IsAllowed, long Remaining, TimeSpan RetryAfter, TimeSpan Reset)
+{
+    internal static TakeResult Of(string name, TakeOutcome outcome, bool isAllowed, long now) =>
+        new(
+            name,
+            isAllowed,
+            outcome.Remaining,
+            TimeSpan.FromMilliseconds(isAllowed ? 0 : outcome.WaitMs),
+            TimeSpan.FromMilliseconds(outcome.ResetMsFrom(now))
+        );
+}
+
+/// <summary>The current state of a rate limit, under the parameters of the last successful take.</summary>
+/// <param name="Name">The name of the limit.</param>
+/// <param name="Limit">The tokens per window or period.</param>
+/// <param name="Window">The length of the window; zero for a calendar period.</param>
+/// <param name="Burst">The most tokens that can be taken at once: the burst, or the limit if there is no burst.</param>
+/// <param name="Remaining">The tokens that can be taken without waiting.</param>
+/// <param name="Reset">The time until the whole limit is available again, if nothing more is taken.</param>
+/// <param name="Period">The calendar period; null for a window.</param>
+public sealed record RateLimitState(
+    string Name,
+    long Limit,
+    TimeSpan Window,
+    long Burst,
+    long Remaining,
+    TimeSpan Reset,
+    CalendarPeriod? Period
+);

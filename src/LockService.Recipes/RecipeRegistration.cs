@@ -1,0 +1,238 @@
+using System.Reflection;
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Bridges;
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Fences;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
+using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Queues.Cleanup;
+using LockService.Recipes.Queues.Deliveries;
+using LockService.Recipes.Queues.Dequeueing;
+using LockService.Recipes.Queues.Expiry;
+using LockService.Recipes.Queues.Reading;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Telemetry;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Schedules;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.Recipes.Store.Sweeping;
+using LockService.Recipes.Transactions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes;
+
+/// <summary>Registers the recipes, and the components that they are built from, for dependency injection.</summary>
+public static class RecipeRegistration
+{
+    /// <summary>The services that a host can inject. They are constructed in this order, which is also the order of their sweeps.</summary>
+    internal static readonly Type[] Recipes =
+    [
+        typeof(LockRecipe),
+        typeof(MultiLockRecipe),
+        typeof(ManyLeases),
+        typeof(ElectionRecipe),
+        typeof(SemaphoreRecipe),
+        typeof(GroupRecipe),
+        typeof(BarrierRecipe),
+        typeof(OnceRecipe),
+        typeof(CounterRecipe),
+        typeof(ConfigurationRecipe),
+        typeof(RateLimitRecipe),
+        typeof(FenceRecipe),
+        typeof(QueueRecipe),
+        typeof(ScheduleRecipe),
+        typeof(TransactionRecipe),
+        typeof(HotResources),
+    ];
+
+    /// <summary>Registers a <see cref="Coordination"/> and each of its recipes, such as <see cref="LockRecipe"/>, as singletons.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="getInstance">Creates or returns the instance. Called once.</param>
+    public static IServiceCollection AddRecipes(this IServiceCollection services, Func<IServiceProvider, Coordination> getInstance)
+    {
+        services.AddSingleton(getInstance);
+        foreach (Type recipe in Recipes)
+        {
+            services.AddSingleton(recipe, provider => provider.GetRequiredService<Coordination>().Get(recipe));
+        }
+
+        return services;
+    }
+
+    /// <summary>Builds the container of one instance.</summary>
+    internal static ServiceProvider BuildContainer(CoordinationOptions options, TimeProvider clock, ILoggerFactory logs)
+    {
+        var services = new ServiceCollection();
+        services.AddSingleton(options);
+        services.AddSingleton(clock);
+        services.AddSingleton(logs);
+        services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
+        AddStore(services);
+        AddEngine(services);
+        AddLeases(services);
+        AddGroups(services);
+        AddBarriers(services);
+        AddQueues(services);
+        services.AddSingleton<ConfigBodies>();
+        services.AddSingleton<BodyPieces>();
+        services.AddSingleton<Scheduler>();
+        services.AddSingleton<InstanceMetrics>();
+        services.AddSingleton<BackgroundTasks>();
+        foreach (Type recipe in Recipes)
+        {
+            services.AddSingleton(recipe, provider => Construct(recipe, provider));
+        }
+
+        return services.BuildServiceProvider();
+    }
+
+    private static void AddStore(ServiceCollection services)
+    {
+        services.AddSingleton<InstanceLifetime>();
+        services.AddSingleton<SessionKeeper>();
+        services.AddSingleton<RetryPipelines>();
+        services.AddSingleton<StoreReader>();
+        services.AddSingleton(provider => new BatchedReads(StoreLimits.BodiesAtOnce(provider.GetRequiredService<CoordinationOptions>())));
+        services.AddSingleton<UnreadableLog>();
+        services.AddSingleton<StoreQuotas>();
+        services.AddSingleton(provider =>
+        {
+            StoreQuotas quotas = provider.GetRequiredService<StoreQuotas>();
+            return new WriteAdmission(quotas.AdmitAsync, quotas.OnCommitted, instances => quotas.Limits.RecentTransactionBytes(instances));
+        });
+        services.AddSingleton<CommitPipelines>();
+        services.AddSingleton(provider => provider.GetRequiredService<CommitPipelines>().Metrics.Meter);
+        services.AddSingleton<SequenceZnodeSweep>();
+        services.AddSingleton<IdempotentRequests>();
+        services.AddSingleton<RecordSweeper>();
+        services.AddSingleton<InstanceCount>();
+        services.AddSingleton<InstanceRegistry>();
+        services.AddSingleton<InstanceLiveness>();
+        services.AddSingleton<PeerCommitMonitor>();
+        services.AddSingleton<SharedClock>();
+        services.AddSingleton(provider =>
+        {
+            SessionKeeper sessions = provider.GetRequiredService<SessionKeeper>();
+            return ActivatorUtilities.CreateInstance<BackgroundCleanups>(provider, () => sessions.IsConnected);
+        });
+        services.AddSingleton<Sweeps>();
+    }
+
+    private static void AddEngine(ServiceCollection services)
+    {
+        services.AddSingleton<DocumentDirectoryFactory>();
+        services.AddSingleton<TransactionRunner>();
+
+        // Transient, so that each recipe has its own limit on listeners.
+        services.AddTransient(typeof(FeedRegistry<>));
+    }
+
+    private static void AddLeases(ServiceCollection services)
+    {
+        services.AddSingleton<ExpiryReminders>();
+        services.AddSingleton<LeaseObserver>();
+        services.AddSingleton<LeaseRefresh>();
+        services.AddSingleton<LeaseTimes>();
+        services.AddSingleton<LeaseSweeps>();
+        services.AddSingleton<IExpiryHandler, LeaseExpiry>();
+        services.AddSingleton<OverdueLeases>();
+        services.AddSingleton<LeaseMetrics>();
+        services.AddSingleton<LeaseStore>();
+        services.AddSingleton<LeaseReader>();
+        services.AddSingleton<LeaseTerminator>();
+        services.AddSingleton<MemberLeaseTerminator>();
+        services.AddSingleton<LeaseBatches>();
+        services.AddSingleton<BoundKeysReader>();
+        services.AddSingleton<NativeLocks>();
+        services.AddSingleton<LocalWaiters>();
+        services.AddSingleton<RemoteGrantWatcher>();
+        services.AddSingleton<DeadlockDetector>();
+        services.AddSingleton<DrainDeadline>();
+        services.AddSingleton<LeaseCommandsFactory>();
+        services.AddSingleton<AcquisitionFactory>();
+        services.AddSingleton<BridgedAcquisitionFactory>();
+        services.AddSingleton<RenewalFactory>();
+        services.AddSingleton<ForceReleaseFactory>();
+        services.AddSingleton<LeaseFeedFactory>();
+        services.AddSingleton<LeaseParticipantFactory>();
+
+        // The only cycle: a write to the LeaseStore starts tracking a lease, whose expiry is another write to the LeaseStore.
+        services.AddSingleton(provider => new Lazy<IExpiryHandler>(provider.GetRequiredService<IExpiryHandler>));
+    }
+
+    private static void AddGroups(ServiceCollection services)
+    {
+        services.AddSingleton<GroupReader>();
+        services.AddSingleton<GroupStateReads>();
+        services.AddSingleton<Assignments>();
+        services.AddSingleton<GroupJoinFactory>();
+    }
+
+    private static void AddBarriers(ServiceCollection services)
+    {
+        services.AddSingleton<BarrierStore>();
+        services.AddSingleton<GenerationOutcomes>();
+        services.AddSingleton<BarrierArrivalFactory>();
+    }
+
+    private static void AddQueues(ServiceCollection services)
+    {
+        services.AddSingleton<QueueWriter>();
+        services.AddSingleton<QueueTransactions>();
+        services.AddSingleton<DeliveryWriter>();
+        services.AddSingleton<DelayTimers>();
+        services.AddSingleton<TtlTimers>();
+        services.AddSingleton<ExpiredMessages>();
+        services.AddSingleton<MessageLeaser>();
+        services.AddSingleton<LocalQueues>();
+        services.AddSingleton<LeaseOperations>();
+        services.AddSingleton<QueueChanges>();
+        services.AddSingleton<MessageChanges>();
+        services.AddSingleton<BulkMessageChanges>();
+        services.AddSingleton<QueueListing>();
+        services.AddSingleton<MessageListing>();
+        services.AddSingleton<BacklogRemoval>();
+        services.AddSingleton<QueueSweep>();
+        services.AddSingleton<QueueMetrics>();
+        services.AddSingleton<QueueStatistics>();
+        services.AddSingleton<QueueWiring>();
+        services.AddSingleton(typeof(QueueMessages), provider => Construct(typeof(QueueMessages), provider));
+    }
+
+    /// <summary>
+    /// Injects into a recipe's only constructor. The container cannot do that itself: a recipe is public but depends on internal types, so
+    /// its constructor is internal.
+    /// </summary>
+    private static object Construct(Type recipe, IServiceProvider provider)
+    {
+        ConstructorInfo constructor = recipe.GetConstructors(BindingFlags.Instance | BindingFlags.NonPublic).Single();
+        object[] arguments = [.. constructor.GetParameters().Select(parameter => provider.GetRequiredService(parameter.ParameterType))];
+        return constructor.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null);
+    }
+}

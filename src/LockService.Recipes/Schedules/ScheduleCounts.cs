@@ -1,0 +1,71 @@
+using System.Text.Json;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+
+namespace LockService.Recipes.Schedules;
+
+/// <summary>
+/// How many schedules each account has. It is written in the transaction that creates, removes or takes over a schedule, so its version
+/// check keeps concurrent requests from all passing the limit check on the same count.
+/// </summary>
+/// <param name="ByAccount">Positive counts only. Schedules without an account are counted under the empty string.</param>
+internal sealed record ScheduleCounts(IReadOnlyDictionary<string, int> ByAccount)
+{
+    /// <summary>The name of the only document of this kind.</summary>
+    internal const string Name = "all";
+
+    internal static DocumentKind<ScheduleCounts?, bool> Kind { get; } =
+        new("schedule-counts", Read, Write, StoredScheduleJson.Default.Boolean) { UpdateClass = QuotaClass.Existing };
+
+    internal static ScheduleCounts Empty { get; } = new(new Dictionary<string, int>());
+
+    internal static ScheduleCounts Of(IEnumerable<string?> accounts) => new(accounts.CountBy(account => account ?? "").ToDictionary());
+
+    /// <summary>Whether replacing one state of a schedule with another changes the counts. Null means that there is no schedule.</summary>
+    internal static bool IsAffected(Schedule? before, Schedule? after) =>
+        (before is null) != (after is null) || before?.Account != after?.Account;
+
+    /// <summary>Checks a change that affects the counts against the limit and the account's share of it.</summary>
+    /// <returns>Null if the change is allowed.</returns>
+    internal QuotaExceededException? FindRejection(Schedule? before, Schedule? after, int sharePercent)
+    {
+        int total = ByAccount.Values.Sum();
+        if (before is null && total >= ScheduleRecipe.MaxSchedules)
+        {
+            return new QuotaExceededException("schedules", total, ScheduleRecipe.MaxSchedules, StoreQuotas.RetryAfter);
+        }
+
+        int share = ScheduleRecipe.MaxSchedules * sharePercent / 100;
+        int owned = after?.Account is { } account ? ByAccount.GetValueOrDefault(account) : 0;
+        return owned >= share
+            ? new QuotaExceededException("schedules of one principal", owned, share, StoreQuotas.RetryAfter, StoreLimits.ShareSetting)
+            : null;
+    }
+
+    internal ScheduleCounts Apply(Schedule? before, Schedule? after)
+    {
+        var counts = new Dictionary<string, int>(ByAccount);
+        if (before is not null)
+        {
+            counts[before.Account ?? ""] = counts.GetValueOrDefault(before.Account ?? "") - 1;
+        }
+
+        if (after is not null)
+        {
+            counts[after.Account ?? ""] = counts.GetValueOrDefault(after.Account ?? "") + 1;
+        }
+
+        return new ScheduleCounts(counts.Where(count => count.Value > 0).ToDictionary());
+    }
+
+    internal bool Matches(ScheduleCounts other) => ByAccount.Count == other.ByAccount.Count && !ByAccount.Except(other.ByAccount).Any();
+
+    /// <summary>Unreadable counts are treated as empty, so that they block no request. The next sweep counts again.</summary>
+    private static ScheduleCounts Read(ReadOnlyMemory<byte> data) =>
+        StoredJson.Parse(data, StoredScheduleJson.Default.ScheduleCounts) is { ByAccount: not null } counts ? counts : Empty;
+
+    private static ReadOnlyMemory<byte> Write(ScheduleCounts? counts) =>
+        JsonSerializer.SerializeToUtf8Bytes(counts!, StoredScheduleJson.Default.ScheduleCounts);
+}

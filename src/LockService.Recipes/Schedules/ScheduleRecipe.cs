@@ -1,0 +1,367 @@
+using System.Diagnostics.Metrics;
+using System.Text.Json;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Enqueueing;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Quotas;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
+
+namespace LockService.Recipes.Schedules;
+
+/// <summary>Schedules, which enqueue one message per run, regardless of how many instances are running or fail.</summary>
+/// <remarks>
+/// <code>
+/// &lt;root&gt;/schedules/&lt;name&gt;      persistent; data = <see cref="Schedule"/> as JSON; no data = removed
+/// &lt;root&gt;/schedule-counts/all   persistent; data = <see cref="ScheduleCounts"/> as JSON
+/// </code>
+/// <list type="number">
+/// <item>Every instance watches every schedule (<see cref="Scheduler"/>) and times it by the wall clock of ZooKeeper's leader.</item>
+/// <item>When a run is due, one transaction enqueues the message and advances the schedule's cursor, with a version check. Only one attempt
+/// can succeed. The elected instance tries first, and the others a second later.</item>
+/// <item>A run that is more than <see cref="Schedule.Tolerance"/> late is missed. Consecutive missed runs yield one message or none.</item>
+/// <item>If the wall clock steps back, the cursor is moved back too (<see cref="Schedule.RewindTo"/>).</item>
+/// </list>
+/// <para>
+/// Source: the transactional outbox pattern, with a compare-and-set on the cursor instead of a leader's lock. The rules for day fields and
+/// clock changes follow Vixie cron (crontab(5), cron(8)); the two policies for missed runs correspond to Quartz's misfire instructions.
+/// </para>
+/// </remarks>
+public sealed class ScheduleRecipe
+{
+    /// <summary>
+    /// The maximum number of schedules. One caller may have <see cref="CoordinationOptions.CallerSharePercent"/> of them.
+    /// </summary>
+    public const int MaxSchedules = 1_000;
+
+    private readonly TransactionRunner _transactions;
+    private readonly IdempotentRequests _idempotency;
+    private readonly CommitPipelines _pipelines;
+    private readonly StoreQuotas _quotas;
+    private readonly SharedClock _sharedClock;
+    private readonly CoordinationOptions _options;
+    private readonly QueueRecipe _queues;
+    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents;
+    private readonly DocumentDirectory<ScheduleCounts?, bool> _counts;
+    private readonly Counter<long> _missed;
+
+    internal ScheduleRecipe(
+        DocumentDirectoryFactory directories,
+        TransactionRunner transactions,
+        IdempotentRequests idempotency,
+        CommitPipelines pipelines,
+        StoreQuotas quotas,
+        Sweeps sweeps,
+        SharedClock sharedClock,
+        Meter meter,
+        CoordinationOptions options,
+        QueueRecipe queues
+    )
+    {
+        _transactions = transactions;
+        _idempotency = idempotency;
+        _pipelines = pipelines;
+        _quotas = quotas;
+        _sharedClock = sharedClock;
+        _options = options;
+        _queues = queues;
+        _documents = directories.Create(Schedule.Kind);
+        _counts = directories.Create(ScheduleCounts.Kind);
+        _missed = meter.CreateCounter<long>(
+            "lockservice.schedules.missed",
+            "{gap}",
+            "How often a schedule missed one or more consecutive runs"
+        );
+        // Prometheus detects the first increase only if the series already existed at 0.
+        _missed.Add(0);
+        sweeps.Add("the schedules", _documents.SweepAsync);
+        sweeps.Add("the schedule counts", RecountAsync);
+    }
+
+    /// <summary>The parent znode of all schedules.</summary>
+    internal string Path => _documents.Path;
+
+    /// <summary>The present time on the wall clock of ZooKeeper's leader.</summary>
+    internal DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_sharedClock.WallMs);
+
+    /// <summary>Creates or replaces a schedule. Unchanged times keep their next run, and a paused schedule stays paused.</summary>
+    /// <param name="name">The schedule; see <see cref="ResourceName"/>.</param>
+    /// <param name="settings">What the schedule enqueues, where, and when.</param>
+    /// <param name="authorizeQueue">
+    /// Called with the queue of the existing schedule, as part of the atomic change. It throws to reject the request.
+    /// </param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Cancels the request before its transaction starts.</param>
+    /// <exception cref="ArgumentException">The settings are invalid.</exception>
+    /// <exception cref="QuotaExceededException">The limit of schedules, or the caller's share, is reached. Nothing was changed.</exception>
+    /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
+    public async Task<ScheduleState> SetAsync(
+        string name,
+        ScheduleSettings settings,
+        Action<string> authorizeQueue,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        string? account = StoreAccount.Current;
+        if (Schedule.Set(null, settings, account, DateTimeOffset.UnixEpoch).FindError() is { } error)
+        {
+            throw new ArgumentException(error, nameof(settings));
+        }
+
+        await _sharedClock.KnownAsync(cancellationToken);
+        ScheduleProgress? progress = await _documents.ReplacingUnreadableAsync(name, () =>
+            ChangeAsync(name, before => Schedule.Set(before, settings, account, Now), authorizeQueue, key)
+        );
+        return ToState(name, new Schedule(settings, progress!, account));
+    }
+
+    /// <summary>Pauses a schedule. No run enqueues a message after this returns. Pausing a paused schedule has no effect.</summary>
+    /// <returns>The schedule; null if it does not exist.</returns>
+    /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
+    public async Task<ScheduleState?> PauseAsync(
+        string name,
+        Action<string> authorizeQueue,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        await ChangeAsync(name, before => before?.Pause(), authorizeQueue, key?.WithReserve());
+        return await GetAsync(name, cancellationToken);
+    }
+
+    /// <summary>Resumes a schedule at its next run in the future. Runs that fell into the pause are dropped.</summary>
+    /// <inheritdoc cref="PauseAsync"/>
+    public async Task<ScheduleState?> ResumeAsync(
+        string name,
+        Action<string> authorizeQueue,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        await _sharedClock.KnownAsync(cancellationToken);
+        await ChangeAsync(name, before => before?.Resume(Now), authorizeQueue, key);
+        return await GetAsync(name, cancellationToken);
+    }
+
+    /// <summary>Removes a schedule. Messages that it has enqueued stay in their queue.</summary>
+    /// <returns>False if the schedule does not exist.</returns>
+    /// <inheritdoc cref="PauseAsync" path="/exception"/>
+    public Task<bool> RemoveAsync(string name, Action<string> authorizeQueue, KeyedRequest? key) =>
+        _documents.RemovingUnreadableAsync(
+            name,
+            async () => await ChangeAsync(name, _ => null, authorizeQueue, key?.WithReserve()) is not null,
+            true
+        );
+
+    /// <summary>Reads a schedule. The read is linearizable.</summary>
+    /// <returns>Null if the schedule does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    /// <exception cref="WrongKindException">The znode does not contain a schedule.</exception>
+    public async Task<ScheduleState?> GetAsync(string name, CancellationToken cancellationToken) =>
+        (await _documents.GetAsync(name, cancellationToken)).Content is { } schedule ? ToState(name, schedule) : null;
+
+    /// <summary>Lists schedules sorted by name.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<ScheduleState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
+        (await _documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken)).Select(item =>
+            ToState(item.Name, item.Document.Content!)
+        );
+
+    /// <summary>Says which permission the owner of a schedule has lost; null if the schedule may run.</summary>
+    internal string? FindMissingPermission(string name, Schedule schedule) =>
+        schedule.Settings.Owner is { } owner ? _options.ScheduleAuthorizer?.Invoke(owner, name, schedule.Settings.Queue) : null;
+
+    /// <summary>Executes the due run of a schedule (step 2). After any exception it is safe to try again.</summary>
+    /// <param name="name">The schedule.</param>
+    /// <param name="seen">The schedule as it was read. Nothing happens if it has changed since.</param>
+    /// <param name="now">The present time.</param>
+    /// <param name="lateReason">The reason to record if runs were missed.</param>
+    /// <returns>Why the run could not be executed yet; null if it was handled or the schedule has changed.</returns>
+    internal async Task<SkipReason?> RunAsync(string name, DocumentNode<Schedule?> seen, DateTimeOffset now, SkipReason lateReason)
+    {
+        Schedule schedule = seen.Content!;
+        StoreAccount.Current = schedule.Account;
+        DocumentParticipant<Schedule?, ScheduleProgress> document = _documents.Enlist(name);
+        EnqueueParticipant queue = _queues.EnlistEnqueue(schedule.Settings.Queue);
+        PendingEnqueue message = queue.Prepare([schedule.Settings.Message with { ScheduledAt = schedule.NextAt }]);
+        bool isQueueFull = false;
+        try
+        {
+            CommitResult? written = await _transactions.RunAsync([document, queue], Decide, _ => { }, _pipelines.NewDeadline());
+            _missed.Add(written is not null && now - schedule.NextAt > Schedule.Tolerance ? 1 : 0);
+            return isQueueFull ? SkipReason.QueueFull : null;
+        }
+        catch (QuotaExceededException)
+        {
+            return SkipReason.QuotaExceeded;
+        }
+
+        // A duplicate is discovered when the first attempt fails on the deduplication key. The second attempt then records the skip.
+        bool Decide()
+        {
+            (Schedule after, bool enqueues) = schedule.Run(now, message, lateReason);
+            bool isUnchanged = document.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective;
+            isQueueFull = isUnchanged && enqueues && !queue.TryEnqueue(message);
+            return isUnchanged && !isQueueFull;
+        }
+    }
+
+    /// <summary>Stores a rewound schedule (step 4).</summary>
+    /// <returns>False if the schedule has changed since it was read.</returns>
+    internal Task<bool> RewindAsync(string name, DocumentNode<Schedule?> seen, Schedule rewound, CancellationToken cancellationToken) =>
+        _documents.ChangeAsync(
+            name,
+            present => new(present.Zxid == seen.Zxid, rewound, rewound.Progress),
+            endsWrite: true,
+            answer => answer.IsEffective,
+            key: null,
+            cancellationToken
+        );
+
+    private ScheduleState ToState(string name, Schedule schedule)
+    {
+        ScheduleProgress progress = schedule.Progress;
+        string? invalid = schedule.FindError();
+        string? missingPermission = FindMissingPermission(name, schedule);
+        ScheduleStatus status = (invalid, progress.IsPaused, missingPermission) switch
+        {
+            (not null, _, _) => ScheduleStatus.Invalid,
+            (_, true, _) => ScheduleStatus.Paused,
+            (_, _, not null) => ScheduleStatus.Suspended,
+            _ => ScheduleStatus.Active,
+        };
+        return new ScheduleState(name, schedule.Settings, status)
+        {
+            Error = invalid ?? missingPermission,
+            NextAt = status == ScheduleStatus.Active ? schedule.NextAt : null,
+            LastAt = progress.LastAt,
+            LastMessageId = progress.LastMessageId,
+            SkippedRuns = progress.SkippedRuns,
+            LastSkipped = progress.LastSkipped,
+        };
+    }
+
+    /// <summary>Applies a client's change to a schedule. Null stands for a schedule that does not exist.</summary>
+    /// <returns>The progress after the change, or before a removal; null if the schedule neither existed nor was created.</returns>
+    private Task<ScheduleProgress?> ChangeAsync(
+        string name,
+        Func<Schedule?, Schedule?> change,
+        Action<string> authorizeQueue,
+        KeyedRequest? key
+    )
+    {
+        ArgumentNullException.ThrowIfNull(authorizeQueue);
+        return _idempotency.RunAsync(
+            key,
+            async (record, deadline) =>
+            {
+                // Transactions that include the counts run one at a time. So the first attempt goes without them, which is enough to
+                // replace, pause or resume a schedule, and requests that are already over the limit are rejected by a plain read.
+                Attempt attempt = await TryChangeAsync(name, change, authorizeQueue, counts: null, record, deadline);
+                if (!attempt.NeedsCounts)
+                {
+                    return attempt.Progress;
+                }
+
+                ScheduleCounts? counts = (await _counts.GetAsync(ScheduleCounts.Name, CancellationToken.None)).Content;
+                if (FindRejection(counts, attempt) is { } rejection)
+                {
+                    throw rejection;
+                }
+
+                attempt = await TryChangeAsync(name, change, authorizeQueue, _counts.Enlist(ScheduleCounts.Name), record, deadline);
+                return attempt.Rejection is null ? attempt.Progress : throw attempt.Rejection;
+            },
+            outcome => JsonSerializer.Deserialize(outcome.Json.Span, StoredScheduleJson.Default.ScheduleProgress)
+        );
+    }
+
+    private async Task<Attempt> TryChangeAsync(
+        string name,
+        Func<Schedule?, Schedule?> change,
+        Action<string> authorizeQueue,
+        DocumentParticipant<ScheduleCounts?, bool>? counts,
+        IdempotencyRecord? record,
+        Deadline deadline
+    )
+    {
+        DocumentParticipant<Schedule?, ScheduleProgress> document = _documents.Enlist(name);
+        var attempt = new Attempt(null, null);
+
+        // Authorization throws, so it must not be decided on a cached state that another instance may have replaced.
+        document.IgnoresCache = true;
+        await _transactions.RunAsync(
+            counts is null ? [document] : [document, counts],
+            Decide,
+            write =>
+                record?.AddTo(write, JsonSerializer.SerializeToUtf8Bytes(attempt.Progress!, StoredScheduleJson.Default.ScheduleProgress)),
+            deadline
+        );
+        return attempt;
+
+        bool Decide()
+        {
+            Schedule? before = document.Read().Content;
+            attempt = new Attempt(before, change(before));
+            if (before is not null)
+            {
+                authorizeQueue(before.Settings.Queue);
+            }
+
+            if (attempt.NeedsCounts)
+            {
+                if (counts is null)
+                {
+                    return false;
+                }
+
+                attempt = attempt with { Rejection = FindRejection(counts.Read().Content, attempt) };
+                counts.Apply(present => new(true, (present.Content ?? ScheduleCounts.Empty).Apply(before, attempt.After), true));
+            }
+
+            return attempt is { Rejection: null, Progress: { } progress }
+                && document.Apply(_ => new(true, attempt.After, progress)).IsEffective;
+        }
+    }
+
+    private QuotaExceededException? FindRejection(ScheduleCounts? counts, Attempt attempt) =>
+        counts?.FindRejection(attempt.Before, attempt.After, _quotas.Limits.SharePercent);
+
+    /// <summary>Repairs the counts after a schedule was discarded as unreadable or deleted by a client that bypassed the service.</summary>
+    private async Task RecountAsync(CancellationToken cancellationToken)
+    {
+        DocumentNode<ScheduleCounts?> stored = await _counts.GetAsync(ScheduleCounts.Name, cancellationToken);
+        List<string?> accounts = await _documents
+            .ReadAllAsync(names => names, (_, _) => { }, cancellationToken)
+            .SelectMany(batch => batch.Select(item => item.Document.Content!.Account))
+            .ToListAsync(cancellationToken);
+        var actual = ScheduleCounts.Of(accounts);
+        if (!actual.Matches(stored.Content ?? ScheduleCounts.Empty))
+        {
+            // Every change that affects the result also writes the counts, so unchanged counts prove that the recount is current.
+            await _counts.CompensateAsync(ScheduleCounts.Name, present => new(present.Zxid == stored.Zxid, actual, true));
+        }
+    }
+
+    /// <summary>A change of a schedule as it was last decided.</summary>
+    private sealed record Attempt(Schedule? Before, Schedule? After)
+    {
+        internal QuotaExceededException? Rejection { get; init; }
+
+        internal bool NeedsCounts => ScheduleCounts.IsAffected(Before, After);
+
+        internal ScheduleProgress? Progress => (After ?? Before)?.Progress;
+    }
+}

@@ -1,0 +1,469 @@
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Locks;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Semaphores;
+
+/// <summary>
+/// Counting semaphores with leases. A grant never takes the held permits above the limit. A pool is a semaphore whose permits have names,
+/// each assigned to one lease at a time. Waiters are served in arrival order across instances, so small requests cannot starve a large one.
+/// </summary>
+/// <remarks>
+/// A semaphore is a lock whose document also stores the limit. The guarantees of <see cref="LockRecipe"/> for leases apply.
+/// <code>
+/// &lt;root&gt;/semaphores/&lt;name&gt;           persistent; data = the limit or pool members, the holders and the waiters
+/// &lt;root&gt;/semaphores/&lt;name&gt;/&lt;lease&gt;   persistent; one lease on one or more permits
+/// </code>
+/// <list type="number">
+/// <item>The first waiter is granted its permits as soon as enough are free (<see cref="LeaseQueue"/>). Later waiters stay behind
+/// it.</item>
+/// <item>A change of the limit writes the same document, so it applies to every later grant.</item>
+/// </list>
+/// <para>Holders that are granted in one transaction share a fencing token. Tokens strictly increase only for successive holders of the
+/// same pool member. Source: a fair counting semaphore like Curator's <c>InterProcessSemaphoreV2</c>.</para>
+/// </remarks>
+public sealed class SemaphoreRecipe
+{
+    private readonly ForceReleaseFactory _forceReleases;
+    private readonly LeaseFeedFactory _leaseFeeds;
+    private readonly LeaseStore _leaseStore;
+    private readonly LeaseReader _leaseReader;
+    private readonly TransactionRunner _transactions;
+    private readonly IdempotentRequests _idempotency;
+    private readonly LeaseCommands _leases;
+    private readonly FeedRegistry<SemaphoreEvent> _feeds;
+
+    internal SemaphoreRecipe(
+        LeaseCommandsFactory commandsFactory,
+        ForceReleaseFactory forceReleases,
+        LeaseFeedFactory leaseFeeds,
+        LeaseStore leaseStore,
+        LeaseReader leaseReader,
+        TransactionRunner transactions,
+        IdempotentRequests idempotency,
+        FeedRegistry<SemaphoreEvent> feeds
+    )
+    {
+        _forceReleases = forceReleases;
+        _leaseFeeds = leaseFeeds;
+        _leaseStore = leaseStore;
+        _leaseReader = leaseReader;
+        _transactions = transactions;
+        _idempotency = idempotency;
+        _leases = commandsFactory.Create(LeaseKind.Semaphore);
+        _feeds = feeds;
+    }
+
+    /// <summary>
+    /// Sets the limit or the pool members if a condition holds. Holders keep their permits. After a reduction, nothing is granted until
+    /// enough permits are released, and waiters that need more than the new limit are rejected.
+    /// </summary>
+    /// <param name="name">The semaphore; see <see cref="ResourceName"/>.</param>
+    /// <param name="settings">The new limit or pool members.</param>
+    /// <param name="condition">The precondition. A semaphore counts as existing only if it was set explicitly.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>
+    /// The state with this request's settings, even if they have been replaced since; null if the condition did not hold.
+    /// </returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public async Task<SemaphoreState?> SetAsync(
+        string name,
+        SemaphoreSettings settings,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        ArgumentNullException.ThrowIfNull(condition);
+        settings.ThrowIfInvalid();
+        LeaseResource resource = _leases.Resource(name);
+        (LeaseQueue Queue, long SetBy)? after = await _idempotency.RunAsync<(LeaseQueue, long)?>(
+            key,
+            async (record, deadline) =>
+            {
+                var limit = new PermitLimit(settings.Limit, settings.Members, IsSet: true) { Account = StoreAccount.CurrentId };
+                LeaseQueue? next = null;
+                DocumentResult<bool> written = await _leaseStore.ChangeOneAsync(
+                    resource,
+                    queue => next = Holds(condition, queue) ? queue.SetLimit(limit).Advance() : null,
+                    deadline,
+                    record,
+                    endsWrite: true
+                );
+                return next is null ? null : (next, written.Zxid);
+            },
+            async (outcome, _) =>
+                ((await _leaseStore.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None), outcome.Stat.CreatedZxid), true)
+        );
+        if (after is not var (queue, setBy))
+        {
+            return null;
+        }
+
+        try
+        {
+            // Another request may have changed the settings since. The response, even to a retry, shows what this request set.
+            LockState present = await _leaseReader.DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
+            return SemaphoreState.Of(present) with
+            {
+                Version = setBy,
+                Limit = settings.Limit,
+                Members = settings.Members,
+                Available = Math.Max(0, settings.Limit - present.Held),
+            };
+        }
+        catch (StoreUnavailableException e)
+        {
+            // StoreUnavailableException would mean that nothing was changed, but the write has already happened.
+            throw new EffectUnknownException("The semaphore was set, but could not be read.", e);
+        }
+    }
+
+    /// <summary>Acquires permits, waiting in arrival order for at most <see cref="PermitOptions.Wait"/>.</summary>
+    /// <param name="name">The semaphore; see <see cref="ResourceName"/>.</param>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Leaves the queue. A lease that was granted concurrently is released.</param>
+    /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
+    public async Task<PermitResult> AcquireAsync(string name, PermitOptions options, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.Permits, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Permits, options.Limit ?? SemaphoreSettings.MaxLimit);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Limit ?? 1, SemaphoreSettings.MaxLimit);
+        var asked = new AcquireOptions
+        {
+            Owner = options.Owner,
+            Principal = options.Principal,
+            Ttl = options.Ttl,
+            Wait = options.Wait,
+            Priority = options.Priority,
+            Metadata = options.Metadata,
+            Key = options.Key,
+            Liveness = options.Liveness,
+            Permits = options.Permits,
+            Limit = options.Limit,
+        };
+        asked.ThrowIfInvalid();
+        AcquireResult result = await (
+            options.LeaseId is { } own
+                ? _leases.ReacquireAsync(_leases.Find(name, own), options.Ttl, options.Key, cancellationToken)
+                : _leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellationToken)
+        );
+        return result switch
+        {
+            AcquireResult.Granted(var grant) => new PermitResult.Granted(PermitGrant.Of(grant)),
+            AcquireResult.Held held => new PermitResult.NoPermits(SemaphoreState.Of(held.States[0]), held.RetryAfter),
+            AcquireResult.LimitConflict { Limit: null } => new PermitResult.NotFound(),
+            AcquireResult.LimitConflict { Limit: { } limit, HasWaited: var hasWaited } => new PermitResult.LimitConflict(
+                limit,
+                IsTooMany: !hasWaited && (options.Limit ?? limit) == limit
+            ),
+            _ => new PermitResult.Ended(),
+        };
+    }
+
+    /// <summary>Renews a lease for at least its TTL, counted from when this request was sent.</summary>
+    /// <param name="name">The semaphore.</param>
+    /// <param name="leaseId">The lease.</param>
+    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the current TTL.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The lease; null if it has ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public async Task<PermitGrant?> RenewAsync(
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellationToken
+    ) =>
+        await _leases.RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellationToken) is { } grant
+            ? PermitGrant.Of(grant)
+            : null;
+
+    /// <summary>Releases a lease on permits. Cannot be cancelled.</summary>
+    /// <returns>False if the lease had already ended or never existed.</returns>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) =>
+        _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
+
+    /// <summary>Reads a semaphore. The read is linearizable.</summary>
+    /// <returns>Null if the semaphore was never set and is not in use.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    public async Task<SemaphoreState?> GetAsync(string name, CancellationToken cancellationToken) =>
+        await ReadAsync(name, cancellationToken) is { Limit: > 0 } state ? state : null;
+
+    /// <summary>Lists the semaphores that were set explicitly or are in use, sorted by name.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    public async Task<Page<SemaphoreState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        Page<LockState> page = await new LeaseListing(_leaseStore, _leaseReader, LeaseKind.Semaphore, withWaiters: true).ReadAsync(
+            prefix,
+            after,
+            limit,
+            cancellationToken
+        );
+        return page.Select(SemaphoreState.Of);
+    }
+
+    /// <summary>
+    /// Removes a semaphore if a condition holds. If it is in use, the request is rejected unless it is forced. A forced removal revokes all
+    /// leases, and waiters fail with <see cref="PermitResult.NotFound"/>.
+    /// </summary>
+    /// <param name="name">The semaphore.</param>
+    /// <param name="force">
+    /// The actor and reason to log for a forced removal; null to reject the removal of a semaphore that is in use.
+    /// </param>
+    /// <param name="condition">The precondition. A semaphore counts as existing only if it was set explicitly.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
+    public Task<RemoveResult> RemoveAsync(string name, ForceReleaseOptions? force, StateCondition condition, KeyedRequest? key)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        force?.ThrowIfInvalid();
+        LeaseResource resource = _leases.Resource(name);
+        return force is not null && condition.IsNone
+            ? _leaseStore.Of(resource.Kind).Queues.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed)
+            : Remove();
+
+        Task<RemoveResult> Remove() =>
+            _idempotency.RunAsync(
+                key?.WithReserve(),
+                (record, deadline) => TryRemoveAsync(resource, force, condition, record, deadline),
+                _ => RemoveResult.Removed
+            );
+    }
+
+    /// <summary>Subscribes to the events of a semaphore. Dispose the subscription to stop.</summary>
+    /// <param name="name">The semaphore.</param>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
+    public async Task<Subscription<SemaphoreEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
+    {
+        LeaseResource resource = _leases.Resource(name);
+        return new Subscription<SemaphoreEvent>(
+            await _feeds.ListenAsync(resource.Path, () => _leaseFeeds.Create(resource, SemaphoreEvent.Of), cancellationToken),
+            async token => new SemaphoreEvent(LockEventType.Resync, name) { State = await ReadAsync(name, token) },
+            lastEventId
+        );
+    }
+
+    /// <summary>Removes the limit, drops the waiters and ends the leases in one transaction, if the leases fit into one.</summary>
+    private async Task<RemoveResult> TryRemoveAsync(
+        LeaseResource resource,
+        ForceReleaseOptions? force,
+        StateCondition condition,
+        IdempotencyRecord? record,
+        Deadline deadline
+    )
+    {
+        ForceRelease? holders = force is null ? null : _forceReleases.Create(resource, force, record);
+        if (holders is not null)
+        {
+            await holders.ReadLeasesAsync(await _leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None), deadline);
+        }
+
+        DocumentParticipant<LeaseQueue?, bool> document = _leaseStore.Of(resource.Kind).Queues.Enlist(resource.Name);
+        LeaseQueue before = LeaseQueue.Empty;
+        RemoveResult result = RemoveResult.NotFound;
+        CommitResult? written = await _transactions.RunAsync(
+            [document],
+            () =>
+            {
+                before = document.Current.Content ?? LeaseQueue.Empty;
+                result = DecideRemoval(before, condition, isForced: force is not null);
+                return document
+                    .Apply(_ => new(result == RemoveResult.Removed, ForceRelease.EndHolders(before.SetLimit(null)), true))
+                    .IsEffective;
+            },
+            unit =>
+            {
+                record?.AddTo(unit, "true"u8);
+                if (record is not null && before.Holders.Length > ForceRelease.MaxAtOnce)
+                {
+                    // This only proves that there is no record yet. The last transaction creates it.
+                    unit.Delete(record.Path, -1);
+                }
+            },
+            deadline
+        );
+        if (written is null || holders is null)
+        {
+            return result;
+        }
+
+        holders.LogEnded(before);
+        if (before.Holders.Length > ForceRelease.MaxAtOnce)
+        {
+            try
+            {
+                record?.Reset();
+                await holders.RunAsync(deadline);
+            }
+            catch (CoordinationException e) when (e is not EffectUnknownException)
+            {
+                // The original exception would claim that nothing was applied.
+                throw new EffectUnknownException("The semaphore was removed, but some of its leases could not be ended.", e);
+            }
+        }
+
+        return result;
+    }
+
+    private static RemoveResult DecideRemoval(LeaseQueue queue, StateCondition condition, bool isForced)
+    {
+        if (!Holds(condition, queue))
+        {
+            return queue.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound;
+        }
+
+        if (queue.IsVacant)
+        {
+            return RemoveResult.NotFound;
+        }
+
+        bool isUsed = queue.Holders.Length + queue.Waiters.Length > 0;
+        return isUsed && !isForced ? RemoveResult.InUse : RemoveResult.Removed;
+    }
+
+    /// <summary>Evaluates a precondition. A semaphore that was created implicitly by an acquire counts as not existing.</summary>
+    private static bool Holds(StateCondition condition, LeaseQueue queue) =>
+        queue.Limit is { IsSet: true, SetBy: var version }
+            ? condition.HoldsFor(true, version == 0 ? null : version)
+            : condition.HoldsFor(false, null);
+
+    /// <summary>Reads a semaphore. The limit is 0 if it does not exist.</summary>
+    private async Task<SemaphoreState> ReadAsync(string name, CancellationToken cancellationToken) =>
+        SemaphoreState.Of(await _leaseReader.ReadAsync(_leases.Resource(name), cancellationToken));
+}
+
+/// <summary>The parameters of a request for permits.</summary>
+public sealed record PermitOptions
+{
+    /// <summary>How many permits, all or none. Default 1, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>.</summary>
+    public int Permits { get; init; } = 1;
+
+    /// <summary>
+    /// The expected limit, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>. Default none. A missing semaphore is created with this limit
+    /// and lasts while it is in use. If the semaphore has a different limit, the request is rejected.
+    /// </summary>
+    public int? Limit { get; init; }
+
+    /// <summary>The lease duration. Default 30 s, range 500 ms to 24 h. A crashed holder blocks its permits for up to this long.</summary>
+    public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The id of a lease that the caller already holds. That lease is renewed for <see cref="Ttl"/> (never shortened) and returned, and no
+    /// further permits are taken. Only the TTL and the idempotency key apply then. Default none.
+    /// </summary>
+    public string? LeaseId { get; init; }
+
+    /// <summary>How long to wait in the queue. Default zero, range 0 to 10 min.</summary>
+    public TimeSpan Wait { get; init; }
+
+    /// <summary>The highest is served first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.</summary>
+    public int Priority { get; init; }
+
+    /// <summary>A display name for the holder, 1 to 200 characters.</summary>
+    public required string Owner { get; init; }
+
+    /// <summary>The caller's authenticated identity. Null, the default, if authentication is off.</summary>
+    public string? Principal { get; init; }
+
+    /// <summary>Key-value pairs that are shown with the holder. Default empty, at most 4 KiB of names and values.</summary>
+    public IReadOnlyDictionary<string, string> Metadata { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The idempotency key. Default none. A retry receives the same lease with its TTL restarted.</summary>
+    public KeyedRequest? Key { get; init; }
+
+    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
+    public CallerLiveness? Liveness { get; init; }
+}
+
+/// <summary>The result of a request for permits. The nested records are the possible cases.</summary>
+public abstract record PermitResult
+{
+    private PermitResult() { }
+
+    /// <summary>The caller holds the permits.</summary>
+    /// <param name="Grant">The lease.</param>
+    public sealed record Granted(PermitGrant Grant) : PermitResult;
+
+    /// <summary>Too few permits became free in time. The caller holds none and has left the queue.</summary>
+    /// <param name="State">The holders, and how many callers wait.</param>
+    /// <param name="RetryAfter">When to retry: the shortest remaining TTL of any holder, at most 5 s.</param>
+    public sealed record NoPermits(SemaphoreState State, TimeSpan RetryAfter) : PermitResult;
+
+    /// <summary>The semaphore's limit differs from the expected limit, or is lower than the number of permits requested.</summary>
+    /// <param name="Limit">The actual limit.</param>
+    /// <param name="IsTooMany">
+    /// True if the request exceeded the limit when it arrived; false if it expected another limit or the limit was lowered while it waited.
+    /// </param>
+    public sealed record LimitConflict(int Limit, bool IsTooMany) : PermitResult;
+
+    /// <summary>The semaphore does not exist and the request gave no limit, or it was removed while the request waited.</summary>
+    public sealed record NotFound : PermitResult;
+
+    /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
+    public sealed record Ended : PermitResult;
+}
+
+/// <summary>A lease on permits.</summary>
+/// <param name="Name">The semaphore.</param>
+/// <param name="Permits">The number of permits.</param>
+/// <param name="Members">The assigned pool members; null unless the semaphore is a pool.</param>
+/// <param name="LeaseId">The secret that renews and releases it.</param>
+/// <param name="FencingToken">Increases with every grant of the same pool member. Leases that are granted together share a token.</param>
+/// <param name="Owner">The owner from the request.</param>
+/// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
+/// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for a renewal.</param>
+/// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
+/// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
+public sealed record PermitGrant(
+    string Name,
+    int Permits,
+    IReadOnlyList<string>? Members,
+    string LeaseId,
+    long FencingToken,
+    string Owner,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset AcquiredAt,
+    DateTimeOffset ExpiresAt
+)
+{
+    internal static PermitGrant Of(LockGrant grant) =>
+        new(
+            grant.Name,
+            grant.Permits,
+            grant.PoolMembers,
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Owner,
+            grant.Ttl,
+            grant.Waited,
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
+}

@@ -1,0 +1,92 @@
+namespace LockService.Recipes.Store.Background;
+
+/// <summary>
+/// Runs a callback at the earliest requested time, and sleeps in between so that an idle instance does not poll. An exception from the
+/// callback does not stop the alarm. Thread-safe.
+/// </summary>
+internal sealed class Alarm : IAsyncDisposable
+{
+    private readonly TimeProvider _clock;
+    private readonly long _pause;
+    private readonly Func<long, long?> _work;
+    private readonly Action<string>? _failed;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Lock _gate = new();
+    private readonly ITimer _timer;
+    private long _notBefore;
+    private long _at = long.MaxValue;
+
+    /// <param name="clock">The source of time.</param>
+    /// <param name="pause">The minimum interval between runs, so that work that is due at almost the same time shares one run.</param>
+    /// <param name="work">Receives the current timestamp and returns that of the next run; null if nothing is due.</param>
+    /// <param name="failed">Receives the description of an exception from the callback; null to ignore exceptions.</param>
+    internal Alarm(TimeProvider clock, TimeSpan pause, Func<long, long?> work, Action<string>? failed = null)
+    {
+        _clock = clock;
+        _pause = (long)(pause.TotalSeconds * clock.TimestampFrequency);
+        _work = work;
+        _failed = failed;
+        Stopping = _stopping.Token;
+        _timer = clock.CreateTimer(_ => Ring(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Cancelled when the alarm is disposed.</summary>
+    internal CancellationToken Stopping { get; }
+
+    /// <summary>Schedules a run for the given timestamp, unless an earlier run is already scheduled.</summary>
+    internal void SetFor(long time)
+    {
+        lock (_gate)
+        {
+            time = Math.Max(time, _notBefore);
+            if (time < _at)
+            {
+                _at = time;
+                SetTimer();
+            }
+        }
+    }
+
+    /// <summary>Stops the alarm and waits for a run in progress.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _timer.DisposeAsync();
+        _stopping.Dispose();
+    }
+
+    private void Ring()
+    {
+        long now = _clock.GetTimestamp();
+        lock (_gate)
+        {
+            if (now < _at)
+            {
+                // Timers have a coarser resolution than the clock and may fire early.
+                SetTimer();
+                return;
+            }
+
+            // Clear the due time before the run, so that a concurrent SetFor schedules another run. Count the pause from the due time
+            // instead of from now, so that timer lateness does not accumulate.
+            (_at, _notBefore) = (long.MaxValue, (now - _at < _pause ? _at : now) + _pause);
+        }
+
+        long? next = now;
+        try
+        {
+            next = _work(now);
+        }
+        catch (Exception e)
+        {
+            _failed?.Invoke(e.ToString());
+        }
+
+        if (next is { } time)
+        {
+            SetFor(time);
+        }
+    }
+
+    private void SetTimer() => _timer.Change(new Deadline(_at).Remaining(_clock), Timeout.InfiniteTimeSpan);
+}

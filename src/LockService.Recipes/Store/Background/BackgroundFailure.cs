@@ -1,0 +1,10 @@
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Background;
+
+/// <summary>Logs a failure of background work that will be retried.</summary>
+internal static partial class BackgroundFailure
+{
+    [LoggerMessage(EventId = 20, Message = "{What}: {Reason}")]
+    internal static partial void Log(ILogger logger, LogLevel level, string what, string reason);
+}

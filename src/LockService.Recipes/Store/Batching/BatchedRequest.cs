@@ -1,0 +1,17 @@
+namespace LockService.Recipes.Store.Batching;
+
+/// <summary>A request that is served as part of a batch, and the task that completes with its result.</summary>
+internal abstract class BatchedRequest<TAnswer>() : TaskCompletionSource<TAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    /// <summary>Waits for the result. Cancellation ends the wait, but the request may still be executed.</summary>
+    internal Task<TAnswer> WaitAsync(CancellationToken cancellationToken) =>
+        cancellationToken.CanBeCanceled ? WaitOrCancelAsync(cancellationToken) : Task;
+
+    private async Task<TAnswer> WaitOrCancelAsync(CancellationToken cancellationToken)
+    {
+        using (cancellationToken.UnsafeRegister(static (call, token) => ((BatchedRequest<TAnswer>)call!).TrySetCanceled(token), this))
+        {
+            return await Task;
+        }
+    }
+}

@@ -1,0 +1,207 @@
+using System.Diagnostics;
+using LockService.Recipes.Store.Telemetry;
+
+namespace LockService.Recipes.Store.Batching;
+
+/// <summary>
+/// Serves requests in batches, in arrival order. Requests that arrive while a batch is running accumulate for the next batch. A request
+/// that finds the queue idle is served at once, so batching adds no latency.
+/// </summary>
+/// <remarks>
+/// Thread-safe. At most one batch or one holder of <see cref="RequestExclusiveAccess"/> is active at a time, so <see cref="CurrentBatch"/>
+/// and the state of a derived class need no further locking.
+/// </remarks>
+/// <param name="capacity">The limit on the total <see cref="SizeOf"/> of all waiting requests.</param>
+internal abstract class BatchingQueue<T>(long capacity)
+{
+    private readonly Lock _gate = new();
+    private readonly Queue<T> _waiting = [];
+    private readonly Queue<(long Behind, ExclusiveAccess Access)> _exclusiveRequests = [];
+
+    /// <summary>The trace activities of sampled requests, with their queue positions.</summary>
+    private readonly Queue<(long Place, Activity Caller)> _recorded = [];
+    private readonly List<Activity> _callers = [];
+    private long _added;
+    private long _taken;
+    private long _size;
+    private bool _running;
+    private TaskCompletionSource? _urgent;
+
+    /// <summary>Whether no request is waiting or being served.</summary>
+    internal bool IsIdle => !Volatile.Read(ref _running);
+
+    /// <summary>Adds a request.</summary>
+    /// <exception cref="StoreUnavailableException">The queue is full.</exception>
+    internal void Add(T request)
+    {
+        Activity? caller = Tracing.Enqueue();
+        lock (_gate)
+        {
+            if (_size + SizeOf(request) > capacity)
+            {
+                throw new StoreUnavailableException("Too many requests for this resource are already pending on this instance.");
+            }
+
+            if (caller is not null)
+            {
+                _recorded.Enqueue((_added, caller));
+            }
+
+            _waiting.Enqueue(request);
+            _added++;
+            _size += SizeOf(request);
+            if (_running)
+            {
+                _ = IsUrgent(request) && _urgent?.TrySetResult() == true;
+                return;
+            }
+
+            _running = true;
+        }
+
+        _ = RunAsync();
+    }
+
+    /// <summary>
+    /// Queues for exclusive access, which lets a transaction change the resource itself. No batch runs while the access is held; new
+    /// requests accumulate.
+    /// </summary>
+    /// <returns>The access, which must be disposed whether or not it was granted.</returns>
+    internal ExclusiveAccess RequestExclusiveAccess()
+    {
+        var access = new ExclusiveAccess();
+        lock (_gate)
+        {
+            _exclusiveRequests.Enqueue((_added, access));
+            _urgent?.TrySetResult();
+            if (_running)
+            {
+                return access;
+            }
+
+            _running = true;
+        }
+
+        _ = RunAsync();
+        return access;
+    }
+
+    /// <summary>The requests of the running batch.</summary>
+    protected List<T> CurrentBatch { get; } = [];
+
+    /// <summary>The size that a request counts towards the capacity. It must not change while the request waits.</summary>
+    protected virtual int SizeOf(T request) => 1;
+
+    /// <summary>How many of the waiting requests form the next batch; at least one. Called with the queue's lock held.</summary>
+    protected abstract int CountFitting(Queue<T> waiting);
+
+    /// <summary>Whether a request ends the wait of <see cref="CollectAsync"/>. Called with the queue's lock held.</summary>
+    protected virtual bool IsUrgent(T request) => true;
+
+    /// <summary>Waits for an urgent request or the timeout, then adds the requests that have arrived to the current batch.</summary>
+    protected async Task CollectAsync(TimeSpan most, TimeProvider clock)
+    {
+        var urgent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            _urgent = urgent;
+            _ = (_exclusiveRequests.Count > 0 || _waiting.Any(IsUrgent)) && urgent.TrySetResult();
+        }
+
+        await urgent.Task.WaitAsync(most, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            _urgent = null;
+            TakeWaiting();
+        }
+    }
+
+    /// <summary>Serves the requests in <see cref="CurrentBatch"/>.</summary>
+    protected abstract Task ProcessBatchAsync();
+
+    /// <summary>Fails the uncompleted requests of the batch after <see cref="ProcessBatchAsync"/> has thrown.</summary>
+    protected abstract void Fail(Exception failure);
+
+    private async Task RunAsync()
+    {
+        // The loop inherits the context of the request that started it, but serves the requests of other accounts too.
+        StoreAccount.Current = null;
+        while (TakeBatch(out ExclusiveAccess? access))
+        {
+            if (access is not null)
+            {
+                await access.RunAsync();
+                continue;
+            }
+
+            using Activity? activity = Tracing.StartShared("round", _callers);
+            try
+            {
+                await ProcessBatchAsync();
+            }
+            catch (Exception e)
+            {
+                Fail(e);
+            }
+        }
+    }
+
+    /// <returns>False if there is nothing to do.</returns>
+    private bool TakeBatch(out ExclusiveAccess? access)
+    {
+        access = null;
+        CurrentBatch.Clear();
+        _callers.Clear();
+        lock (_gate)
+        {
+            TakeWaiting();
+            access =
+                CurrentBatch.Count == 0 && _exclusiveRequests.TryDequeue(out (long Behind, ExclusiveAccess Access) next)
+                    ? next.Access
+                    : null;
+            return _running = access is not null || CurrentBatch.Count > 0;
+        }
+    }
+
+    /// <summary>Moves as many requests as fit into the batch, but none that arrived after a pending request for exclusive access.</summary>
+    private void TakeWaiting()
+    {
+        int count = _waiting.Count == 0 ? 0 : CountFitting(_waiting);
+        Debug.Assert(count > 0 || _waiting.Count == 0, "A batch takes at least one request, or the queue would stall.");
+        if (_exclusiveRequests.TryPeek(out (long Behind, ExclusiveAccess Access) next))
+        {
+            count = (int)Math.Min(count, next.Behind - _taken);
+        }
+
+        for (; count > 0; count--)
+        {
+            CurrentBatch.Add(_waiting.Dequeue());
+            _taken++;
+            _size -= SizeOf(CurrentBatch[^1]);
+        }
+
+        while (_recorded.TryPeek(out (long Place, Activity Caller) first) && first.Place < _taken)
+        {
+            _callers.Add(Tracing.Dequeue(_recorded.Dequeue().Caller));
+        }
+    }
+}
+
+/// <summary>A request for exclusive access to a <see cref="BatchingQueue{T}"/>, and the access once it is granted.</summary>
+internal sealed class ExclusiveAccess : IDisposable
+{
+    private readonly TaskCompletionSource _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the access is granted.</summary>
+    internal Task Granted => _granted.Task;
+
+    /// <summary>Releases the access, or withdraws the request.</summary>
+    public void Dispose() => _ended.TrySetResult();
+
+    internal Task RunAsync()
+    {
+        _granted.TrySetResult();
+        return _ended.Task;
+    }
+}

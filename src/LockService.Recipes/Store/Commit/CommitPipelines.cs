@@ -1,0 +1,120 @@
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>Routes an instance's writes to its commit pipelines, after checking the quotas. Thread-safe.</summary>
+/// <remarks>
+/// Most writes use the common pipeline. But one conflict fails a whole batch, so the writes of a resource that keeps conflicting
+/// (<see cref="ContendedResources"/>) go to the least loaded of several extra pipelines, where they usually get a batch of their own. A
+/// pipeline resolves the outcome of every write that it has accepted, so a resource can switch pipelines at any time.
+/// </remarks>
+internal sealed class CommitPipelines : IAsyncDisposable
+{
+    /// <summary>
+    /// The number of extra pipelines. In a single one, each conflict would delay all other writes by a round trip and make them more likely
+    /// to conflict too. An unused pipeline creates no znode.
+    /// </summary>
+    private const int ContendedPipelines = 32;
+
+    private const int MaxWaitingWrites = 20_000;
+    private const long MaxWaitingBytes = 64 * 1024 * 1024;
+
+    private readonly CommitMetrics _metrics = new();
+    private readonly CommitPipeline _common;
+    private readonly CommitPipeline[] _contended;
+    private readonly ContendedResources _collisions;
+    private readonly WriteAdmission _admission;
+    private readonly CoordinationOptions _options;
+    private readonly TimeProvider _clock;
+
+    public CommitPipelines(
+        SessionKeeper sessions,
+        WriteAdmission admission,
+        InstanceCount instances,
+        RetryPipelines retries,
+        CoordinationOptions options,
+        InstanceLifetime lifetime,
+        TimeProvider clock,
+        ILoggerFactory logs
+    )
+    {
+        _options = options;
+        _clock = clock;
+        _admission = admission;
+        _collisions = new ContendedResources(clock);
+        _common = NewPipelines("common", first: 0, count: 1)[0];
+        _contended = NewPipelines("contended", first: 1, ContendedPipelines);
+
+        // Pipelines with the same name divide the queue limits among them. The instance id and the number make each sequence znode unique.
+        CommitPipeline[] NewPipelines(string name, int first, int count)
+        {
+            var recent = new RecentTransactions(() =>
+                instances.IsKnown ? admission.RecentTransactionBytes(instances.Total) : long.MaxValue
+            );
+            return
+            [
+                .. Enumerable
+                    .Range(first, count)
+                    .Select(number => new CommitPipeline(
+                        sessions,
+                        retries.Writes,
+                        name,
+                        new SequenceZnode($"{PathOf(options.Root)}/{lifetime.Id}-{number}", options.SequenceZnodeVersions),
+                        new WriteQueue(MaxWaitingWrites / count, MaxWaitingBytes / count),
+                        recent,
+                        _metrics,
+                        SendTimes,
+                        clock,
+                        logs.CreateLogger<CommitPipeline>()
+                    )),
+            ];
+        }
+    }
+
+    /// <summary>The parent of all sequence znodes.</summary>
+    internal static string PathOf(string root) => $"{root}/commit";
+
+    /// <summary>The send times of this instance's latest transactions.</summary>
+    internal SendTimes SendTimes { get; } = new();
+
+    internal CommitMetrics Metrics => _metrics;
+
+    /// <summary>The deadline for a request that starts now.</summary>
+    internal Deadline NewDeadline() => Deadline.After(_options.StoreDeadline, _clock);
+
+    /// <inheritdoc cref="CommitPipeline.CommitAsync"/>
+    /// <exception cref="QuotaExceededException">The write exceeds a quota and was not applied.</exception>
+    internal async Task<CommitResult> CommitAsync(AtomicWrite write, Deadline deadline, CancellationToken cancellationToken)
+    {
+        // An idle pipeline would send the write before its timer notices the deadline. This check bounds every loop that retries a write.
+        if (deadline.HasPassed(_clock))
+        {
+            throw StoreUnavailableException.Overtaken();
+        }
+
+        using IDisposable? reservation = await _admission.AdmitAsync(write, cancellationToken);
+        CommitPipeline pipeline = _collisions.Contains(write.Resource) ? _contended.MinBy(static one => one.Load)! : _common;
+        CommitResult result = await pipeline.CommitAsync(write, _admission, deadline, cancellationToken);
+        if (result.Error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty)
+        {
+            _collisions.RecordConflict(write.Resource);
+        }
+
+        return result;
+    }
+
+    /// <summary>Submits a write with a deadline that starts now, and waits for its outcome.</summary>
+    /// <inheritdoc cref="CommitPipeline.CommitAsync"/>
+    internal Task<CommitResult> CommitAsync(AtomicWrite write, CancellationToken cancellationToken) =>
+        CommitAsync(write, NewDeadline(), cancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        // Dispose concurrently, because each pipeline waits for a timeout if ZooKeeper is unavailable.
+        await Task.WhenAll(_contended.Append(_common).Select(pipeline => pipeline.DisposeAsync().AsTask()));
+        _metrics.Dispose();
+    }
+}

@@ -1,0 +1,116 @@
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>
+/// Finds all conflicting writes of a failed batch in one round trip. ZooKeeper reports only the first failed operation of a <c>multi</c>,
+/// so each further conflict would otherwise cost the batch another attempt. This class reads the affected znodes right behind the batch and
+/// predicts which other writes would fail.
+/// </summary>
+/// <remarks>
+/// A write is rejected here only with the error that ZooKeeper would have returned at the time of the read. If the read is inconclusive,
+/// for example because an earlier write in the batch changes the znode, the write is sent again.
+/// </remarks>
+internal sealed class ConflictPrefetch
+{
+    private readonly PendingWrite[] _writes;
+    private readonly Task<Dictionary<string, Stat?>?> _nodes;
+
+    /// <summary>Starts the reads. Call this right after sending the batch.</summary>
+    internal ConflictPrefetch(PendingWrite[] writes, ZooKeeperClient client, CancellationToken cancellationToken) =>
+        (_writes, _nodes) = (
+            writes,
+            ReadAsync(client, [.. writes.SelectMany(write => write.Write.Operations).SelectMany(NodesOf).Distinct()], cancellationToken)
+        );
+
+    /// <summary>Finds the writes that would certainly fail.</summary>
+    /// <param name="rejected">The write that ZooKeeper has already rejected, which is skipped.</param>
+    /// <returns>The writes with their predicted errors; empty if the reads failed.</returns>
+    internal async Task<IReadOnlyList<(PendingWrite Unit, CommitResult Rejection)>> FindConflictsAsync(PendingWrite rejected)
+    {
+        if (await _nodes is not { } nodes)
+        {
+            return [];
+        }
+
+        var outdated = new List<(PendingWrite, CommitResult)>();
+        var changed = new HashSet<string>();
+        foreach (PendingWrite pending in _writes.Where(write => write != rejected))
+        {
+            if (PredictConflict(pending.Write, nodes, changed) is { } rejection)
+            {
+                outdated.Add((pending, rejection));
+            }
+            else
+            {
+                changed.UnionWith(pending.Write.Operations.Select(operation => operation.Path));
+            }
+        }
+
+        return outdated;
+    }
+
+    /// <returns>Null if a read failed. The batch is then sent again without predictions.</returns>
+    private static async Task<Dictionary<string, Stat?>?> ReadAsync(
+        ZooKeeperClient client,
+        string[] paths,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            Stat?[] nodes = await Task.WhenAll(paths.Select(path => client.ExistsAsync(path, cancellationToken)));
+            return paths.Zip(nodes).ToDictionary();
+        }
+        catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private static IEnumerable<string> NodesOf(WriteOperation operation) =>
+        operation is WriteOperation.Create ? [operation.Path, ParentOf(operation.Path)] : [operation.Path];
+
+    /// <param name="write">The write to check.</param>
+    /// <param name="nodes">The prefetched stats by path; null for a missing znode.</param>
+    /// <param name="changed">The paths that earlier writes in the batch change, for which the prefetched stats do not apply.</param>
+    /// <returns>The predicted rejection; null if the write may succeed.</returns>
+    private static CommitResult? PredictConflict(AtomicWrite write, Dictionary<string, Stat?> nodes, HashSet<string> changed)
+    {
+        var own = new HashSet<string>();
+        foreach ((int index, WriteOperation operation) in write.Operations.Index())
+        {
+            if (changed.Contains(operation.Path) || !own.Add(operation.Path))
+            {
+                return null;
+            }
+
+            Stat? node = nodes[operation.Path];
+            ErrorCode? error = operation switch
+            {
+                WriteOperation.Create when node is not null => ErrorCode.NodeExists,
+                WriteOperation.Create when ParentOf(operation.Path) is var parent => changed.Contains(parent) || own.Contains(parent)
+                    ? null
+                    : Compare(nodes[parent], -1),
+                WriteOperation.Delete when node is { ChildCount: > 0 } => null,
+                WriteOperation.Delete deletion => Compare(node, deletion.Version),
+                WriteOperation.SetData change => Compare(node, change.Version),
+                WriteOperation.Check check => Compare(node, check.Version),
+                _ => null,
+            };
+            if (error != ErrorCode.Ok)
+            {
+                return error is { } known ? CommitResult.Rejected(write, known, index) : null;
+            }
+        }
+
+        return null;
+    }
+
+    private static ErrorCode Compare(Stat? node, int version) =>
+        node is not { } present ? ErrorCode.NoNode
+        : version == -1 || version == present.Version ? ErrorCode.Ok
+        : ErrorCode.BadVersion;
+
+    private static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOf('/'))];
+}

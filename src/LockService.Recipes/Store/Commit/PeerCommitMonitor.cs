@@ -1,0 +1,41 @@
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>
+/// Detects whether any other instance has committed a write. Every commit changes a sequence znode, so reading those is enough.
+/// </summary>
+internal sealed class PeerCommitMonitor(StoreReader store, CoordinationOptions options, InstanceLifetime lifetime)
+{
+    private readonly string _parent = CommitPipelines.PathOf(options.Root);
+
+    /// <summary>Reads the commit progress of the other instances. Two equal results mean that they committed nothing in between.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    internal Task<PeerCommitState> ReadAsync(CancellationToken cancellationToken) =>
+        store.ReadAsync(
+            async (client, token) =>
+            {
+                // The parent's pzxid reveals a sequence znode that was created and deleted between two reads.
+                NodeChildren? sequences = await client.GetChildrenAsync(_parent, token);
+                string[] others = [.. (sequences?.Names ?? []).Where(sequence => SequenceZnode.InstanceOf(sequence) != lifetime.Id)];
+                long last = 0;
+                if (others.Length > 0)
+                {
+                    var batch = new ReadBatch();
+                    Array.ForEach(others, sequence => batch.GetData($"{_parent}/{sequence}"));
+                    ReadBatchResult read = await client.ReadAsync(batch, token);
+                    last = others.Select((_, i) => read.Data(i)?.Stat.ModifiedZxid ?? 0).Max();
+                }
+
+                return new PeerCommitState(sequences?.Stat.ChildrenZxid ?? 0, last);
+            },
+            cancellationToken
+        );
+}
+
+/// <summary>The commit progress of the other instances.</summary>
+/// <param name="SequenceZnodesZxid">The zxid of the last creation or deletion of a sequence znode.</param>
+/// <param name="CommitZxid">The zxid of the last commit by another instance.</param>
+internal readonly record struct PeerCommitState(long SequenceZnodesZxid, long CommitZxid);

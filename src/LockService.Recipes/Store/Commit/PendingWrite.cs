@@ -1,0 +1,88 @@
+using System.Diagnostics;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>A submitted write and the task that its caller awaits. Thread-safe.</summary>
+/// <remarks>
+/// The pipeline's loop moves the write from waiting to sent, and a timeout or cancellation moves it from waiting to withdrawn. These atomic
+/// transitions exclude each other, so a write that is reported as not applied is never sent afterwards. If a write commits after its caller
+/// has given up, <see cref="AtomicWrite.OnLateCommit"/> is called.
+/// </remarks>
+internal sealed class PendingWrite(AtomicWrite write, long deadline, long submittedAt)
+{
+    private const int Waiting = 0;
+    private const int Sent = 1;
+    private const int Withdrawn = 2;
+
+    private readonly TaskCompletionSource<CommitResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _phase;
+
+    internal AtomicWrite Write => write;
+
+    /// <summary>When the write was submitted, as a monotonic timestamp.</summary>
+    internal long SubmittedAt => submittedAt;
+
+    /// <summary>The queueing span in the caller's trace; null if the trace is not sampled.</summary>
+    internal Activity? Activity { get; init; }
+
+    /// <summary>Is notified of the commit; null if the usage is not counted.</summary>
+    internal WriteAdmission? Admission { get; init; }
+
+    internal Task<CommitResult> Result => _result.Task;
+
+    /// <summary>Whether the caller's task has completed. If so, the write need not be sent.</summary>
+    internal bool IsCompleted => _result.Task.IsCompleted;
+
+    /// <summary>Claims the write for sending; false if it has been withdrawn or completed.</summary>
+    internal bool TryStartSending()
+    {
+        Interlocked.CompareExchange(ref _phase, Sent, Waiting);
+        return Volatile.Read(ref _phase) == Sent && !IsCompleted;
+    }
+
+    /// <summary>Records that no attempt so far was applied, so that a timeout can again be reported as not applied.</summary>
+    internal void BackToWaiting() => Interlocked.CompareExchange(ref _phase, Waiting, Sent);
+
+    /// <summary>Fails the write if its deadline has passed: as not applied if it can be withdrawn, and otherwise as unknown.</summary>
+    internal void ExpireAt(long now)
+    {
+        if (now < deadline || IsCompleted)
+        {
+            return;
+        }
+
+        _result.TrySetException(
+            TryWithdraw()
+                ? new StoreUnavailableException("ZooKeeper could not be reached in time.")
+                : new EffectUnknownException("ZooKeeper's reply was lost or did not arrive in time.")
+        );
+    }
+
+    /// <summary>Cancels the caller's wait. A write that has been sent may still be applied.</summary>
+    internal void Cancel(CancellationToken cancellationToken)
+    {
+        TryWithdraw();
+        _result.TrySetCanceled(cancellationToken);
+    }
+
+    /// <summary>Reports ZooKeeper's result to the parts, the callbacks and the caller.</summary>
+    internal void Complete(CommitResult result)
+    {
+        write.CompleteParts(result);
+        if (result.Committed)
+        {
+            Admission?.OnCommitted(write, result.Zxid);
+            write.OnCommit?.Invoke(result);
+        }
+
+        if (!_result.TrySetResult(result) && result.Committed)
+        {
+            write.OnLateCommit?.Invoke(result);
+        }
+    }
+
+    /// <summary>Fails the write for a reason other than the rejection of one of its operations.</summary>
+    internal void Fail(Exception failure) => _result.TrySetException(failure);
+
+    private bool TryWithdraw() => Interlocked.CompareExchange(ref _phase, Withdrawn, Waiting) == Waiting;
+}

@@ -1,0 +1,47 @@
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>Who pays for an operation of an <see cref="AtomicWrite"/>, and which limit applies to it.</summary>
+/// <param name="Account">A <see cref="StoreAccount.CurrentId"/>, or null if only the service-wide limits apply.</param>
+/// <param name="Class">Selects the limit.</param>
+internal readonly record struct QuotaCharge(string? Account, QuotaClass Class);
+
+/// <summary>
+/// Decides at which fill level an operation that grows the store is rejected. The first three classes are in order of increasing limit.
+/// Every class counts towards the usage.
+/// </summary>
+internal enum QuotaClass
+{
+    /// <summary>New data, such as a counter, a message or a configuration value. The default.</summary>
+    Data,
+
+    /// <summary>A new lease or waiter. Leases have headroom above <see cref="Data"/>, so that locks work when the store is full.</summary>
+    Lease,
+
+    /// <summary>Growth needed to use existing data, such as the first delivery of a message. It may use the reserve.</summary>
+    Existing,
+
+    /// <summary>Renews, hands over or ends something that was admitted earlier. Never rejected.</summary>
+    Exempt,
+
+    /// <summary>Part of a larger write that was admitted as a whole. Never rejected, and not counted against the data rate again.</summary>
+    Prepaid,
+
+    /// <summary>An idempotency record, which counts against the separate budget for records.</summary>
+    IdempotencyRecord,
+}
+
+/// <summary>The callbacks through which <see cref="CommitPipelines"/> subjects every write to the quotas.</summary>
+/// <param name="AdmitAsync">
+/// Runs before the write enters a pipeline. Throws to reject it, or returns a reservation to dispose of afterwards.
+/// </param>
+/// <param name="OnCommitted">
+/// Receives the write and its zxid, even if the caller was cancelled. Runs on the pipeline and must not block.
+/// </param>
+/// <param name="RecentTransactionBytes">
+/// Given the number of instances, returns this instance's budget in bytes for <see cref="RecentTransactions"/>.
+/// </param>
+internal sealed record WriteAdmission(
+    Func<AtomicWrite, CancellationToken, ValueTask<IDisposable?>> AdmitAsync,
+    Action<AtomicWrite, long> OnCommitted,
+    Func<int, long> RecentTransactionBytes
+);

@@ -1,0 +1,79 @@
+using System.Globalization;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>
+/// The persistent znode that every batch of a commit pipeline writes first. Its version shows whether a batch was applied, its data which
+/// attempt it was, and its mzxid the zxid of that attempt. Only the pipeline's loop uses it.
+/// </summary>
+/// <param name="pathPrefix">The path without the generation: <c>&lt;root&gt;/commit/&lt;instance&gt;-&lt;pipeline number&gt;</c>.</param>
+/// <param name="maxVersion">The version at which the znode is replaced by a new one.</param>
+internal sealed class SequenceZnode(string pathPrefix, int maxVersion)
+{
+    /// <summary>Far below the point at which the version wraps around to -1, which ZooKeeper treats as "any version".</summary>
+    internal const int MaxVersion = 1 << 30;
+
+    private int _generation;
+    private bool _exists;
+
+    /// <summary>
+    /// The current path. A path is never reused, so that a delayed attempt cannot match the version of a re-created znode.
+    /// </summary>
+    internal string Path => string.Create(CultureInfo.InvariantCulture, $"{pathPrefix}.{_generation}");
+
+    /// <summary>The version that the next batch expects.</summary>
+    internal int Version { get; private set; }
+
+    /// <summary>Extracts the instance id from the name of a sequence znode.</summary>
+    internal static string InstanceOf(string name) => name[..Math.Max(0, name.LastIndexOf('-'))];
+
+    /// <summary>Creates the znode of the current generation if it has not been created yet.</summary>
+    internal async Task EnsureAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        if (!_exists)
+        {
+            // If the znode already exists, an earlier call created it and the reply was lost.
+            await NodeTree.EnsureAsync(client, Path, default, cancellationToken);
+            (_exists, Version) = (true, 0);
+        }
+    }
+
+    /// <summary>Records that a batch was applied.</summary>
+    internal void Advance()
+    {
+        if (++Version >= maxVersion)
+        {
+            Replace();
+        }
+    }
+
+    /// <summary>Switches to a new znode. The old one is left to the sweep.</summary>
+    internal void Replace()
+    {
+        _generation++;
+        _exists = false;
+    }
+
+    /// <summary>
+    /// Reads the number of the last applied attempt and the znode's stat; null if the znode is missing or holds no attempt number.
+    /// </summary>
+    internal async Task<(long Number, Stat Marker)?> ReadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        return
+            await StoreReader.GetLatestAsync(client, Path, cancellationToken) is { } node
+            && long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+            ? (number, node.Stat)
+            : null;
+    }
+
+    /// <summary>Deletes the znode at shutdown. Any attempt still in flight can then no longer be applied.</summary>
+    internal async Task DeleteAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        if (_exists)
+        {
+            await client.DeleteAsync(Path, cancellationToken: cancellationToken);
+        }
+    }
+}

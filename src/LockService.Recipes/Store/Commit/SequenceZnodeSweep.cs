@@ -1,0 +1,58 @@
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Commit;
+
+/// <summary>Deletes the sequence znodes (<see cref="SequenceZnode"/>) that crashed instances have left behind.</summary>
+/// <remarks>
+/// An instance that is missing from the registry may only be disconnected, and may still need its sequence znode to learn the outcome of a
+/// batch. So a znode is deleted only after this instance has seen it unchanged for <see cref="CoordinationOptions.IdempotencyRetention"/>.
+/// If its owner returns after that, the pipeline reports the open batch as unknown and continues with a new znode.
+/// </remarks>
+internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipelines, CoordinationOptions options, TimeProvider clock)
+{
+    private const int ChunkSize = 100;
+
+    private readonly string _parent = CommitPipelines.PathOf(options.Root);
+    private Dictionary<string, (long Zxid, long Since)> _seen = [];
+
+    /// <summary>Runs one sweep. Calls must not overlap.</summary>
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        // List the znodes first, so that an instance that has just created one has had time to register.
+        IReadOnlyList<string> sequences = await store.GetNamesAsync(_parent, cancellationToken);
+        HashSet<string> instances = [.. await store.GetNamesAsync(InstanceRegistry.PathOf(options.Root), cancellationToken)];
+        IEnumerable<string> orphans = sequences.Where(name => !instances.Contains(SequenceZnode.InstanceOf(name)));
+        Dictionary<string, (long Zxid, long Since)> seen = [];
+        foreach (string[] paths in orphans.Select(name => $"{_parent}/{name}").Chunk(ChunkSize))
+        {
+            var batch = new ReadBatch();
+            Array.ForEach(paths, path => batch.GetData(path));
+            ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), cancellationToken);
+            var write = new AtomicWrite(_parent);
+            for (int i = 0; i < paths.Length; i++)
+            {
+                if (read.Data(i)?.Stat is not { } stat)
+                {
+                    continue;
+                }
+
+                bool isUnchanged = _seen.TryGetValue(paths[i], out (long Zxid, long Since) before) && before.Zxid == stat.ModifiedZxid;
+                seen[paths[i]] = isUnchanged ? before : (stat.ModifiedZxid, clock.GetTimestamp());
+                if (isUnchanged && clock.GetElapsedTime(before.Since) >= options.IdempotencyRetention)
+                {
+                    write.Delete(paths[i], stat.Version);
+                }
+            }
+
+            if (write.Operations.Count > 0)
+            {
+                // After a version conflict, the next sweep tries the other znodes again.
+                await pipelines.CommitAsync(write, cancellationToken);
+            }
+        }
+
+        _seen = seen;
+    }
+}

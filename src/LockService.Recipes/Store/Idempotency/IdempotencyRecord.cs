@@ -1,0 +1,58 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Idempotency;
+
+/// <summary>
+/// The znode that proves that a request with an idempotency key was applied, and holds its outcome. It is created in the same transaction
+/// as the request's effect, so while it exists, any other transaction for the same key fails. See <see cref="RecordFormat"/> for its data.
+/// </summary>
+/// <param name="parent">The parent of all shards.</param>
+/// <param name="request">The request.</param>
+/// <param name="defaultRetention">The retention if the request does not specify one.</param>
+internal sealed class IdempotencyRecord(string parent, KeyedRequest request, TimeSpan defaultRetention) : WritePart
+{
+    private readonly string? _account = StoreAccount.CurrentId;
+    private readonly int _retentionSeconds = (int)Math.Ceiling((request.Retention ?? defaultRetention).TotalSeconds);
+
+    internal string ShardPath { get; } = $"{parent}/{request.Shard}";
+
+    internal string Path { get; } = $"{parent}/{request.Shard}/{request.Digest}";
+
+    /// <summary>
+    /// Whether the creation failed for a reason that another attempt can resolve: a duplicate of the request was applied first, or the
+    /// shard is missing.
+    /// </summary>
+    internal bool Collided => Rejection is ErrorCode.NodeExists or ErrorCode.NoNode;
+
+    /// <summary>Adds the creation of the record to the write that has the request's effect.</summary>
+    internal void AddTo(AtomicWrite write, ReadOnlySpan<byte> outcome)
+    {
+        byte[] data = RecordFormat.Encode(_retentionSeconds, request.Fingerprint, outcome);
+        using AtomicWrite.ChargeScope charge = write.ChargeTo(_account, QuotaClass.IdempotencyRecord);
+        if (data.Length > RecordTotals.SmallRecordBytes)
+        {
+            write.Add(this, RecordFormat.LargeZnodeNotice(ShardPath));
+        }
+
+        write.Add(this, new WriteOperation.Create(Path, data, CreateMode.Persistent));
+    }
+
+    /// <summary>Describes the record for storing with a waiter, so that the write that ends the wait can create it.</summary>
+    internal DeferredRecord Defer() =>
+        new($"{request.Shard}/{request.Digest}", Convert.ToBase64String(request.Fingerprint), _retentionSeconds, _account);
+
+    /// <summary>Notes that another request's write has created the record from its <see cref="DeferredRecord"/>.</summary>
+    internal void MarkCreated(long zxid) => Complete(new CommitResult(ErrorCode.Ok, -1, zxid));
+
+    /// <summary>Extracts the outcome from the stored record.</summary>
+    /// <exception cref="IdempotencyMismatchException">The record belongs to a different request with the same key.</exception>
+    internal StoredOutcome OutcomeIn(NodeData node) =>
+        new(RecordFormat.OutcomeOf(node.Data, request.Fingerprint) ?? throw new IdempotencyMismatchException(), node.Stat);
+}
+
+/// <summary>The recorded outcome of a request.</summary>
+/// <param name="Json">The outcome as the recipe serialized it.</param>
+/// <param name="Stat">The record's stat. Its creation zxid and time are those of the request's effect.</param>
+internal sealed record StoredOutcome(ReadOnlyMemory<byte> Json, Stat Stat);

@@ -1,0 +1,41 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Quotas;
+
+namespace LockService.Recipes.Store.Idempotency;
+
+/// <summary>
+/// The data of an idempotency record: the retention in seconds as decimal text, a space, the request's fingerprint, and the outcome as
+/// JSON. The data never changes.
+/// </summary>
+internal static class RecordFormat
+{
+    internal static byte[] Encode(int retentionSeconds, ReadOnlySpan<byte> fingerprint, ReadOnlySpan<byte> outcome) =>
+        [.. Encoding.ASCII.GetBytes(retentionSeconds.ToString(CultureInfo.InvariantCulture)), (byte)' ', .. fingerprint, .. outcome];
+
+    /// <summary>The record's retention, or null if the data is not an idempotency record.</summary>
+    internal static TimeSpan? RetentionOf(ReadOnlySpan<byte> data) =>
+        Utf8Parser.TryParse(data, out int seconds, out int digits) && data[digits..].StartsWith((byte)' ')
+            ? TimeSpan.FromSeconds(seconds)
+            : null;
+
+    /// <summary>The record's outcome, or null if the record has a different fingerprint.</summary>
+    internal static ReadOnlyMemory<byte>? OutcomeOf(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> fingerprint)
+    {
+        ReadOnlyMemory<byte> rest = data[(data.Span.IndexOf((byte)' ') + 1)..];
+        if (!rest.Span.StartsWith(fingerprint))
+        {
+            return null;
+        }
+
+        return rest[fingerprint.Length..];
+    }
+
+    /// <summary>
+    /// The operation that must accompany the creation of a znode larger than <see cref="RecordTotals.SmallRecordBytes"/> in a shard. It
+    /// increments the shard's version, which warns the <see cref="RecordIndex"/> not to read hundreds of the new znodes in one request.
+    /// </summary>
+    internal static WriteOperation LargeZnodeNotice(string shardPath) => new WriteOperation.SetData(shardPath, default, -1);
+}

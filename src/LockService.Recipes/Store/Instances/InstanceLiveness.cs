@@ -1,0 +1,136 @@
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Instances;
+
+/// <summary>
+/// Tracks which instances are alive, so that the waiters of a dead instance can be dropped. Each instance has one ephemeral znode per
+/// session, called its place, and every waiter is stored with the name of that znode. When the instance dies or its session expires, the
+/// znode disappears and its waiters are no longer valid.
+/// </summary>
+/// <remarks>
+/// Znode layout:
+/// <code>
+/// &lt;root&gt;/places/&lt;random&gt;   ephemeral, no data; names are never reused
+/// </code>
+/// <para>Thread-safe.</para>
+/// </remarks>
+internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, CoordinationOptions options, TimeProvider clock)
+{
+    /// <summary>How long a listing of the znodes is trusted. This can delay the detection of a dead instance by the same time.</summary>
+    private static readonly TimeSpan s_listingLifetime = TimeSpan.FromSeconds(1);
+
+    private static readonly Seen s_nothing = new(new HashSet<string>(), long.MinValue);
+
+    private readonly string _parent = PathOf(options.Root);
+    private readonly Lock _gate = new();
+    private (ZooKeeperClient Client, Task<string> Name)? _own;
+    private Seen _seen = s_nothing;
+
+    /// <summary>The parent of the instances' ephemeral znodes.</summary>
+    internal static string PathOf(string root) => $"{root}/places";
+
+    /// <summary>
+    /// Returns the current session and the name of this instance's znode, creating it if necessary. Also refreshes the cached listing.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal Task<(ZooKeeperClient Client, string Name)> RegisterAndRefreshAsync(Deadline deadline) =>
+        store.ReadAsync(
+            async (client, token) =>
+            {
+                string name = await GetOwnIdAsync(client).WaitAsync(token);
+                if (!IsFresh(_seen))
+                {
+                    await ListAliveAsync(client, token);
+                }
+
+                return (client, name);
+            },
+            deadline
+        );
+
+    /// <summary>Returns the name of this instance's znode for the current session, creating it if necessary.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal Task<string> GetOwnIdAsync(Deadline deadline)
+    {
+        lock (_gate)
+        {
+            if (_own is { Name.IsCompletedSuccessfully: true } own && own.Client.Status.State == SessionState.Connected)
+            {
+                return own.Name;
+            }
+        }
+
+        return store.ReadAsync((client, token) => GetOwnIdAsync(client).WaitAsync(token), deadline);
+    }
+
+    /// <summary>Whether a listing from the last second contains the znode.</summary>
+    internal bool WasRecentlyAlive(string place) => Volatile.Read(ref _seen) is var seen && IsFresh(seen) && seen.Places.Contains(place);
+
+    /// <summary>
+    /// Lists the znodes that exist. A name that was stored before this call and is not in the result is gone permanently.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    internal Task<IReadOnlySet<string>> ListAliveAsync(Deadline deadline) => store.ReadAsync(ListAliveAsync, deadline);
+
+    private Task<string> GetOwnIdAsync(ZooKeeperClient client)
+    {
+        TaskCompletionSource<string> name;
+        lock (_gate)
+        {
+            if (_own is { } own && own.Client == client && !own.Name.IsFaulted)
+            {
+                return own.Name;
+            }
+
+            name = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _own = (client, name.Task.MayBeAbandoned());
+        }
+
+        _ = CreateAsync(client, name);
+        return name.Task;
+    }
+
+    /// <summary>
+    /// Creates the znode with a new name. If the reply is lost, the next call creates another; an unreferenced znode is harmless.
+    /// </summary>
+    private async Task CreateAsync(ZooKeeperClient client, TaskCompletionSource<string> made)
+    {
+        string name = RandomSource.Hex(16);
+        try
+        {
+            try
+            {
+                await client.CreateAsync($"{_parent}/{name}", default, CreateMode.Ephemeral);
+            }
+            catch (RequestRejectedException e) when (e.Code == ErrorCode.NoNode)
+            {
+                await NodeTree.EnsureAsync(client, _parent, default, CancellationToken.None);
+                await client.CreateAsync($"{_parent}/{name}", default, CreateMode.Ephemeral);
+            }
+
+            Volatile.Write(ref _seen, s_nothing);
+            made.SetResult(name);
+        }
+        catch (Exception e)
+        {
+            made.SetException(e);
+        }
+    }
+
+    private async Task<IReadOnlySet<string>> ListAliveAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        long now = clock.GetTimestamp();
+        DirectoryListing? listing = await reads.ListAsync(client, _parent, latest: true, cancellationToken);
+        var seen = new Seen((listing?.Names ?? []).ToHashSet(), now);
+        Volatile.Write(ref _seen, seen);
+        return seen.Places;
+    }
+
+    private bool IsFresh(Seen seen) => seen.At != long.MinValue && clock.GetElapsedTime(seen.At) < s_listingLifetime;
+
+    /// <param name="Places">The names in the listing.</param>
+    /// <param name="At">When the listing was requested, as a monotonic timestamp.</param>
+    private sealed record Seen(IReadOnlySet<string> Places, long At);
+}

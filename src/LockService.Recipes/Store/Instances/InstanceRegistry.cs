@@ -1,0 +1,94 @@
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Sessions;
+using LockService.Recipes.Store.Sweeping;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Instances;
+
+/// <summary>
+/// Registers this instance with the ephemeral znode <c>&lt;root&gt;/instances/&lt;id&gt;</c>, and elects the instance with the lowest id to
+/// run the sweeps. It sweeps at start-up, whenever an instance joins or leaves, and at every interval. Two instances may briefly both
+/// consider themselves elected, which is harmless.
+/// </summary>
+internal sealed class InstanceRegistry(
+    SessionKeeper sessions,
+    Sweeps sweeps,
+    InstanceLifetime lifetime,
+    CoordinationOptions options,
+    TimeProvider clock,
+    ILogger<InstanceRegistry> logger
+) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+
+    private readonly string _parent = PathOf(options.Root);
+    private readonly BackgroundLoop _loop = new();
+    private volatile bool _elected;
+
+    /// <summary>Whether this instance had the lowest id at the last read.</summary>
+    internal bool IsElected => _elected;
+
+    /// <summary>The number of live instances at the last read.</summary>
+    internal int Count { get; private set; } = 1;
+
+    /// <summary>The parent of the instances' registration znodes.</summary>
+    internal static string PathOf(string root) => $"{root}/instances";
+
+    /// <summary>Starts the loop that registers this instance and runs the sweeps while it is elected.</summary>
+    internal void Start()
+    {
+        _loop.RunAlways(s_retryPause, clock, RunAsync, reason =>
+        {
+            _elected = false;
+            BackgroundFailure.Log(logger, LogLevel.Information, "The instance list could not be read, or a sweep ended early", reason);
+        });
+    }
+
+    public ValueTask DisposeAsync() => _loop.DisposeAsync();
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        await RegisterAsync(client, stop);
+        await SweepAndWatchAsync(client, stop);
+    }
+
+    private async Task RegisterAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        await NodeTree.EnsureAsync(client, _parent, default, stop);
+        string path = $"{_parent}/{lifetime.Id}";
+        Stat? present = await client.ExistsAsync(path, stop);
+        if (present is { } stat && stat.EphemeralOwner != client.SessionId)
+        {
+            // The znode belongs to this instance's previous session and could disappear at any moment, so replace it.
+            await client.DeleteAsync(path, stat.Version, stop);
+            present = null;
+        }
+
+        if (present is null)
+        {
+            await client.CreateAsync(path, default, CreateMode.Ephemeral, cancellationToken: stop);
+        }
+    }
+
+    /// <summary>Runs the sweeps if this instance is elected, then waits for a membership change or the sweep interval.</summary>
+    private async Task SweepAndWatchAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        Watched<NodeChildren>? instances = await client.WatchChildrenAsync(_parent, stop);
+        if (instances is null)
+        {
+            return;
+        }
+
+        using Watch watch = instances.Watch;
+        Count = Math.Max(1, instances.Value.Names.Count);
+        _elected = string.Equals(instances.Value.Names.Min(StringComparer.Ordinal), lifetime.Id, StringComparison.Ordinal);
+        if (_elected)
+        {
+            await sweeps.RunAsync(stop);
+        }
+
+        await ((Task)watch.Changed).WaitAsync(options.SweepInterval, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,393 @@
+using System.Globalization;
+using System.Text;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Instances;
+
+/// <summary>
+/// A monotonic clock that all instances share, for durations that start at one instance and end at another: rate limits, message delays
+/// and TTLs, minimum holds. It counts how long the service has run, never runs faster than real time, and stops while no instance can write
+/// to ZooKeeper. It also provides the wall clock of ZooKeeper's leader, for schedules and calendar periods.
+/// </summary>
+/// <remarks>
+/// <code>&lt;root&gt;/clock   persistent, created on first use; data = decimal milliseconds; a trailing '?' asks for the time</code>
+/// <para>
+/// The hazard is a forward jump. The znode is up to one tick old, so an instance that simply adopted its value would run behind the others.
+/// It would record start times that are too early, and the durations would end early. An instance is therefore either synchronized
+/// (<see cref="IsKnown"/>) or not, and only a synchronized instance advances the time.
+/// </para>
+/// <list type="number">
+/// <item>Tick: the elected instance writes its time every 750 ms with a version check. If it does not, another instance does.</item>
+/// <item>Follow: every instance watches the znode and extrapolates on its own monotonic clock, by at most <see cref="MaxLead"/> beyond the
+/// written value. There its time stops, and it is no longer synchronized.</item>
+/// <item>Ask: an unsynchronized instance appends '?' to the value, and a synchronized instance writes its time at once. As in Cristian's
+/// algorithm (1989), the duration of this exchange bounds the error. An unusually slow exchange is discarded. If the network itself is
+/// slow, the possible error is added to <see cref="Latest"/> until the network is fast again.</item>
+/// <item>Take over: if the value has not changed for <see cref="MaxLead"/>, every instance has stopped at or before value + MaxLead
+/// (step 2). An unsynchronized instance writes that time and is synchronized.</item>
+/// </list>
+/// <para>
+/// Callers wait for <see cref="KnownAsync"/>, record start times with <see cref="Latest"/> and check end times against <see cref="Now"/>.
+/// Uncertainty then only lengthens a duration, except for errors below <see cref="MinExchangeMs"/>, which are ignored.
+/// </para>
+/// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
+/// </remarks>
+internal sealed partial class SharedClock(
+    SessionKeeper sessions,
+    CoordinationOptions options,
+    TimeProvider clock,
+    ILogger<SharedClock> logger
+) : IAsyncDisposable
+{
+    /// <summary>How far an instance may extrapolate beyond the written value.</summary>
+    internal static readonly TimeSpan MaxLead = TimeSpan.FromMilliseconds(MaxLeadMs);
+
+    /// <summary>A step of the wall clock beyond this is reported as a jump.</summary>
+    internal static readonly TimeSpan WallClockTolerance = TimeSpan.FromSeconds(10);
+
+    private const long MaxLeadMs = 1_500;
+
+    /// <summary>Half of <see cref="MaxLead"/>, so that the time keeps running with round trips of up to a third of a second.</summary>
+    private const long TickMs = 750;
+
+    /// <summary>The age of the value at which an instance that is not elected writes. Longer than a tick plus its notification.</summary>
+    private const long BackupTickMs = 1_000;
+
+    /// <summary>Subtracted at every read, so that the instance with the fastest clock does not drift away from the others.</summary>
+    private const long DriftMs = 1;
+
+    /// <summary>The exchange of step 3 may take this long, or <see cref="ExchangeRoundTrips"/> round trips if that is longer.</summary>
+    private const long MinExchangeMs = 100;
+    private const int ExchangeRoundTrips = 4;
+
+    /// <summary>After this many fast reads in a row, at least one has followed a tick promptly and has corrected the estimate.</summary>
+    private const int FastReadsNeeded = 3;
+
+    private const char QuestionMark = '?';
+
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(250);
+
+    private readonly string _path = $"{options.Root}/clock";
+    private readonly BackgroundLoop _loop = new();
+    private readonly TaskCompletionSource _needed = NewSignal();
+    private TaskCompletionSource _nextSynchronization = NewSignal();
+    private TaskCompletionSource _nextWallClockJump = NewSignal();
+    private volatile Estimate? _estimate;
+    private volatile WallReading? _wall;
+
+    /// <summary>The highest value that this instance has read from the znode or written to it.</summary>
+    private long _written;
+
+    /// <summary>The local time at which <see cref="_written"/> was first read, or was sent by this instance.</summary>
+    private long _writtenSeenAt;
+
+    private Question? _question;
+
+    /// <summary>The allowed duration of the last exchange if it took longer, otherwise 0.</summary>
+    private long _slowExchangeMs;
+
+    /// <summary>After a slow exchange, the highest possible offset of the shared time from the local time; otherwise null.</summary>
+    private long? _maxOffsetMs;
+
+    private int _fastReads;
+
+    /// <summary>
+    /// A lower bound of the shared time in milliseconds, for checking whether a duration has ended. 0 before the first read.
+    /// </summary>
+    internal long Now
+    {
+        get
+        {
+            long extrapolated = _estimate is { } estimate ? Math.Min(LocalMs(), estimate.ValidUntil) + estimate.OffsetMs : 0;
+            return Math.Max(extrapolated, Volatile.Read(ref _written));
+        }
+    }
+
+    /// <summary>
+    /// An upper bound of the shared time in milliseconds, for recording the start of a duration after <see cref="KnownAsync"/>. It normally
+    /// equals <see cref="Now"/>, but keeps running when the instance is no longer synchronized, as the other instances may.
+    /// </summary>
+    internal long Latest => _estimate is { } estimate ? Math.Max(LocalMs() + estimate.MaxOffsetMs, Now) : Now + MaxLeadMs;
+
+    /// <summary>
+    /// The wall clock of ZooKeeper's leader in Unix milliseconds; this machine's until the first synchronization. May jump.
+    /// </summary>
+    internal long WallMs => _wall is { } wall ? LocalMs() + wall.OffsetMs : clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>
+    /// Completes when <see cref="WallMs"/> next jumps by more than <see cref="WallClockTolerance"/>, in either direction.
+    /// </summary>
+    internal Task NextWallClockJump => Volatile.Read(ref _nextWallClockJump).Task;
+
+    /// <summary>Whether this instance is synchronized.</summary>
+    internal bool IsKnown => _estimate is { } estimate && LocalMs() < estimate.ValidUntil;
+
+    /// <summary>Waits until this instance is synchronized. Starts the clock if no instance has needed it yet.</summary>
+    /// <exception cref="StoreUnavailableException">The instance was not synchronized within the deadline of a request.</exception>
+    internal async Task KnownAsync(CancellationToken cancellationToken)
+    {
+        _needed.TrySetResult();
+        var deadline = Deadline.After(options.StoreDeadline, clock);
+        try
+        {
+            while (true)
+            {
+                Task next = Volatile.Read(ref _nextSynchronization).Task;
+                if (IsKnown)
+                {
+                    return;
+                }
+
+                await next.WaitAsync(deadline.Remaining(clock), clock, cancellationToken);
+            }
+        }
+        catch (TimeoutException e)
+        {
+            throw new StoreUnavailableException("This instance could not synchronize its clock through ZooKeeper in time.", e);
+        }
+    }
+
+    /// <summary>Starts the background loop.</summary>
+    /// <param name="elected">Returns whether this instance is the elected one, which writes the ticks.</param>
+    internal void Start(Func<bool> elected) =>
+        _loop.RunAlways(
+            s_retryPause,
+            clock,
+            stop => StepAsync(elected, stop),
+            reason => BackgroundFailure.Log(logger, LogLevel.Information, "The shared clock could not be read or written", reason)
+        );
+
+    public ValueTask DisposeAsync() => _loop.DisposeAsync();
+
+    /// <summary>Reads the znode once, then waits for it to change or writes it.</summary>
+    private async Task StepAsync(Func<bool> elected, CancellationToken stop)
+    {
+        ZooKeeperClient client = await sessions.ConnectedAsync(stop);
+        if (!_needed.Task.IsCompleted)
+        {
+            await WaitUntilNeededAsync(client, stop);
+            return;
+        }
+
+        long readAt = LocalMs();
+        if (_maxOffsetMs is not null)
+        {
+            // A server that lags behind the leader serves reads quickly, so only a sync reveals the delay. The read queues behind it.
+            _ = client.SyncAsync(_path, stop).MayBeAbandoned();
+        }
+
+        if (await client.WatchDataAsync(_path, stop) is not { } read)
+        {
+            await CreateAsync(client, stop);
+            return;
+        }
+
+        using Watch watch = read.Watch;
+        Stat stat = read.Value.Stat;
+        long roundTripMs = LocalMs() - readAt;
+        _fastReads = roundTripMs <= MinExchangeMs ? _fastReads + 1 : 0;
+        _maxOffsetMs = _fastReads >= FastReadsNeeded ? null : _maxOffsetMs - DriftMs;
+        string text = Encoding.ASCII.GetString(read.Value.Data.Span);
+        bool isQuestion = text.EndsWith(QuestionMark);
+        long value = long.Parse(text.TrimEnd(QuestionMark), NumberStyles.None, CultureInfo.InvariantCulture);
+        if (value > _written)
+        {
+            Volatile.Write(ref _written, value);
+            _writtenSeenAt = LocalMs();
+        }
+
+        if (IsKnown || (!isQuestion && AcceptAnswer(value, stat)))
+        {
+            // Step 2.
+            long now = Math.Max(value, Now - DriftMs);
+            long local = LocalMs();
+            Synchronize(now - local, Math.Min(readAt, local + value - now) + MaxLeadMs, stat);
+
+            // Step 1, or the reply of step 3.
+            long tickMs = elected() ? TickMs : BackupTickMs;
+            bool hasChanged = !isQuestion && await WaitForChangeAsync(watch, value + tickMs - now, stop);
+            if (!hasChanged && IsKnown)
+            {
+                await WriteTimeAsync(client, Now, stat.Version, stop);
+            }
+
+            return;
+        }
+
+        long untilTakeOverMs = _writtenSeenAt + MaxLeadMs - LocalMs();
+        if (options.InProcess is not null)
+        {
+            // The embedded store has a single instance, so no other instance can be ahead.
+            await WriteTimeAsync(client, Now, stat.Version, stop);
+        }
+        else if (untilTakeOverMs <= 0)
+        {
+            // Step 4. After a stale read the version check fails.
+            _maxOffsetMs = null;
+            await WriteTimeAsync(client, Math.Max(value + MaxLeadMs, Now), stat.Version, stop);
+        }
+        else if (_question is null)
+        {
+            await AskAsync(client, value, stat.Version, roundTripMs, stop);
+        }
+        else
+        {
+            await WaitForChangeAsync(watch, untilTakeOverMs, stop);
+        }
+    }
+
+    /// <summary>Step 3. The allowed duration grows after each slow exchange, so that an overloaded instance still synchronizes.</summary>
+    private async Task AskAsync(ZooKeeperClient client, long value, int version, long roundTripMs, CancellationToken stop)
+    {
+        long allowedMs = Math.Clamp(Math.Max(ExchangeRoundTrips * roundTripMs, 2 * _slowExchangeMs), MinExchangeMs, 2 * MaxLeadMs);
+        long sentAt = LocalMs();
+        if (await TryWriteAsync(client, string.Create(CultureInfo.InvariantCulture, $"{value}{QuestionMark}"), version, stop) is { } stat)
+        {
+            _question = new Question(stat.ModifiedZxid, sentAt, allowedMs);
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a time that was just read is a prompt reply to this instance's question. A late reply is discarded.
+    /// </summary>
+    private bool AcceptAnswer(long value, Stat answer)
+    {
+        if (_question is not { } question || answer.ModifiedZxid <= question.Zxid)
+        {
+            return false;
+        }
+
+        _question = null;
+        long durationMs = LocalMs() - question.SentAt;
+        if (durationMs > question.AllowedMs)
+        {
+            _slowExchangeMs = question.AllowedMs;
+            return false;
+        }
+
+        // At the earliest, the reply was written at the moment the question was sent.
+        _maxOffsetMs = durationMs > MinExchangeMs ? value - question.SentAt : null;
+        _fastReads = 0;
+        return true;
+    }
+
+    private async Task CreateAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        // Stored times use 0 for "none".
+        long value = Math.Max(1, Now);
+        long sentAt = LocalMs();
+        byte[] data = Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture));
+        if (await NodeTree.EnsureAsync(client, _path, data, stop) && await client.ExistsAsync(_path, stop) is { } stat)
+        {
+            Synchronize(value - sentAt, sentAt + MaxLeadMs, stat);
+        }
+    }
+
+    /// <summary>
+    /// A successful write synchronizes this instance: no other instance can take over for <see cref="MaxLead"/> after it.
+    /// </summary>
+    private async Task WriteTimeAsync(ZooKeeperClient client, long value, int version, CancellationToken stop)
+    {
+        long sentAt = LocalMs();
+        if (await TryWriteAsync(client, value.ToString(CultureInfo.InvariantCulture), version, stop) is { } stat)
+        {
+            // If the write was delayed for too long to synchronize this instance, its send time lets the take-over follow at once.
+            Volatile.Write(ref _written, value);
+            _writtenSeenAt = sentAt;
+            Synchronize(value - sentAt, sentAt + MaxLeadMs, stat);
+        }
+    }
+
+    /// <summary>Bypasses the commit pipeline: a lost response needs no recovery, because the next step reads the znode again.</summary>
+    /// <returns>Null if another instance wrote first.</returns>
+    private async Task<Stat?> TryWriteAsync(ZooKeeperClient client, string text, int version, CancellationToken stop)
+    {
+        try
+        {
+            return await client.SetDataAsync(_path, Encoding.ASCII.GetBytes(text), version, stop);
+        }
+        catch (RequestRejectedException e) when (e.Code == ErrorCode.BadVersion)
+        {
+            return null;
+        }
+    }
+
+    private void Synchronize(long offsetMs, long validUntil, Stat stat)
+    {
+        _question = null;
+        _slowExchangeMs = 0;
+        if (LocalMs() < validUntil && stat.ModifiedZxid != _wall?.Zxid)
+        {
+            // The write is recent, so its mtime is a recent reading of the leader's wall clock.
+            UpdateWallClock(new WallReading(stat.ModifiedAt - LocalMs(), stat.ModifiedZxid));
+        }
+
+        _estimate = new Estimate(offsetMs, Math.Max(offsetMs, _maxOffsetMs ?? offsetMs), validUntil);
+        Interlocked.Exchange(ref _nextSynchronization, NewSignal()).SetResult();
+    }
+
+    private void UpdateWallClock(WallReading reading)
+    {
+        long stepMs = reading.OffsetMs - (_wall ?? reading).OffsetMs;
+        _wall = reading;
+        if (Math.Abs(stepMs) > WallClockTolerance.TotalMilliseconds)
+        {
+            LogWallClockJump(logger, stepMs / 1000, DateTimeOffset.FromUnixTimeMilliseconds(WallMs));
+            Interlocked.Exchange(ref _nextWallClockJump, NewSignal()).SetResult();
+        }
+    }
+
+    private async Task<bool> WaitForChangeAsync(Watch watch, long timeoutMs, CancellationToken stop)
+    {
+        if (timeoutMs > 0)
+        {
+            await ((Task)watch.Changed)
+                .WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), clock, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
+        }
+
+        return watch.Changed.IsCompleted;
+    }
+
+    /// <summary>Waits until a caller of this instance needs the time, another instance creates the znode, or the watch is lost.</summary>
+    private async Task WaitUntilNeededAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        Watched<Stat?> exists = await client.WatchExistsAsync(_path, stop);
+        using Watch watch = exists.Watch;
+        if (exists.Value is not null)
+        {
+            _needed.TrySetResult();
+        }
+
+        await Task.WhenAny(watch.Changed, _needed.Task).WaitAsync(stop);
+    }
+
+    private long LocalMs() => (long)clock.GetElapsedTime(0, clock.GetTimestamp()).TotalMilliseconds;
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    [LoggerMessage(
+        60,
+        LogLevel.Warning,
+        "The wall clock of the store jumped by {Seconds} s to {Time:O}. Schedules and calendar rate limits follow it"
+    )]
+    private static partial void LogWallClockJump(ILogger logger, long seconds, DateTimeOffset time);
+
+    /// <param name="OffsetMs">The shared time minus the local monotonic time.</param>
+    /// <param name="MaxOffsetMs">The upper bound of that offset.</param>
+    /// <param name="ValidUntil">The local time at which extrapolation stops.</param>
+    private sealed record Estimate(long OffsetMs, long MaxOffsetMs, long ValidUntil);
+
+    /// <param name="OffsetMs">The leader's wall clock minus the local monotonic time.</param>
+    /// <param name="Zxid">The write whose mtime was read.</param>
+    private sealed record WallReading(long OffsetMs, long Zxid);
+
+    /// <param name="Zxid">The write that asked for the time.</param>
+    /// <param name="SentAt">The local time at which it was sent.</param>
+    /// <param name="AllowedMs">How long the exchange may take.</param>
+    private sealed record Question(long Zxid, long SentAt, long AllowedMs);
+}

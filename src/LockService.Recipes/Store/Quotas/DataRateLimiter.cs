@@ -1,0 +1,120 @@
+using LockService.Recipes.Store.Instances;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>
+/// Limits the bytes per second that this instance writes, in total and for each account. The limit protects ZooKeeper's disks, where every
+/// write stays in the transaction log for hours, even if the data is overwritten at once.
+/// </summary>
+/// <remarks>
+/// <para>There is one leaky bucket for the instance and one for each account. A bucket holds five seconds of its rate. Thread-safe.</para>
+/// <para>
+/// Two kinds of write can overfill a bucket: a write that must not be rejected, such as a release, and a single write that is larger than
+/// the bucket. The first kind fills the bucket only to the brim, so it cannot build up debt. And the shared bucket receives only the bytes
+/// that fit into the account's bucket, so one account never takes more than its share from the others.
+/// </para>
+/// </remarks>
+internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instances, TimeProvider clock)
+{
+    private const int BurstSeconds = 5;
+
+    /// <summary>Client addresses can be accounts, so the number of buckets needs a bound.</summary>
+    private const int MaxAccounts = 10_000;
+
+    private readonly Lock _gate = new();
+    private readonly Bucket _shared = new(clock);
+    private readonly Dictionary<string, Bucket> _accounts = [];
+
+    /// <summary>Counts the bytes of a write, or rejects it and counts nothing.</summary>
+    /// <exception cref="QuotaExceededException">A bucket is too full.</exception>
+    internal void Take(IReadOnlyList<WriteCost> costs)
+    {
+        long rate = limits.BytesPerSecond(instances.Total);
+        long share = limits.ShareOf(rate);
+        lock (_gate)
+        {
+            _shared.Drain(rate);
+            foreach (WriteCost cost in costs)
+            {
+                Bucket? own = BucketOf(cost.Account);
+                own?.Drain(share);
+                if (cost.IsRateLimited)
+                {
+                    ThrowIfFull(own, cost, "bytes written per second by one principal", StoreLimits.ShareSetting);
+                    ThrowIfFull(_shared, cost, "bytes written per second", StoreLimits.DataRateSetting);
+                }
+            }
+
+            foreach (WriteCost cost in costs)
+            {
+                double bytes = cost.RateBytes;
+                if (BucketOf(cost.Account) is { } own)
+                {
+                    bytes = Math.Min(bytes, own.Free);
+                    own.Add(cost.RateBytes, mayOverfill: cost.IsRateLimited);
+                }
+
+                _shared.Add(bytes, mayOverfill: cost.IsRateLimited);
+            }
+        }
+    }
+
+    private static void ThrowIfFull(Bucket? bucket, WriteCost cost, string what, string setting)
+    {
+        if (bucket?.TimeUntilFits(cost.RateBytes) is { Ticks: > 0 } wait)
+        {
+            throw new QuotaExceededException(what, bucket.Rate, bucket.Rate, wait, setting) { Account = cost.Account };
+        }
+    }
+
+    private Bucket? BucketOf(string? account)
+    {
+        if (account is null || !limits.HasShares)
+        {
+            return null;
+        }
+
+        if (!_accounts.TryGetValue(account, out Bucket? bucket))
+        {
+            if (_accounts.Count >= MaxAccounts)
+            {
+                _accounts.Clear();
+            }
+
+            _accounts[account] = bucket = new Bucket(clock);
+        }
+
+        return bucket;
+    }
+
+    private sealed class Bucket(TimeProvider clock)
+    {
+        private double _level;
+        private long _drainedAt = clock.GetTimestamp();
+
+        /// <summary>Bytes per second, as of the last <see cref="Drain"/>.</summary>
+        internal long Rate { get; private set; }
+
+        internal double Free => Math.Max(0, Capacity - _level);
+
+        private double Capacity => (double)Rate * BurstSeconds;
+
+        internal void Drain(long rate)
+        {
+            long now = clock.GetTimestamp();
+            _level = Math.Max(0, _level - (clock.GetElapsedTime(_drainedAt, now).TotalSeconds * rate));
+            (_drainedAt, Rate) = (now, rate);
+        }
+
+        /// <summary>
+        /// A very large write needs only half of the bucket to be free. Otherwise a stream of smaller writes would starve it.
+        /// </summary>
+        internal TimeSpan TimeUntilFits(long bytes)
+        {
+            double excess = _level + Math.Min(bytes, Capacity / 2) - Capacity;
+            return TimeSpan.FromSeconds(Math.Max(0, excess) / Rate);
+        }
+
+        internal void Add(double bytes, bool mayOverfill) => _level += mayOverfill ? bytes : Math.Min(bytes, Free);
+    }
+}

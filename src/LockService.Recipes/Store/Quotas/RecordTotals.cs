@@ -1,0 +1,35 @@
+using System.Globalization;
+using System.Text;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>
+/// The number and size of all idempotency records. The instance that expires the records publishes the totals as the data of
+/// <c>&lt;root&gt;/idempotency</c>, because ZooKeeper cannot keep correct sums for a subtree of another counted subtree.
+/// </summary>
+/// <param name="Count">The number of records.</param>
+/// <param name="DataBytes">The size of their data.</param>
+/// <param name="Zxid">Records created after this transaction are not included.</param>
+internal readonly record struct RecordTotals(long Count, long DataBytes, long Zxid)
+{
+    /// <summary>
+    /// The largest data size of an ordinary record. Only requests that return large values, such as transactions, exceed it.
+    /// </summary>
+    internal const int SmallRecordBytes = 8 * 1024;
+
+    /// <summary>The znode that holds the totals, and the parent of the records' shards.</summary>
+    internal static string PathOf(string root) => $"{root}/idempotency";
+
+    /// <summary>Parses the znode's data; all zeros if nothing has been published yet.</summary>
+    internal static RecordTotals Parse(ReadOnlySpan<byte> data)
+    {
+        string[] fields = Encoding.ASCII.GetString(data).Split(' ');
+        return fields.Length == 3 ? new(Number(fields[0]), Number(fields[1]), Number(fields[2])) : default;
+
+        static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number : 0;
+    }
+
+    /// <summary>Formats the totals with a fixed width, so that a full store never rejects an update for growing the znode.</summary>
+    internal byte[] ToBytes() =>
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Count:D10} {DataBytes:D15} {Zxid:D19}"));
+}

@@ -1,0 +1,201 @@
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>Estimates how much of one resource one account uses, across all instances and restarts, by sampling its writes.</summary>
+/// <remarks>
+/// <para>
+/// An exact counter per account would have to be updated in every transaction, by every instance, and by every code path that deletes
+/// something. Instead, one sample is taken for every <c>weight</c> units (bytes or names) that the account writes. A sample points to the
+/// znode that was written and is valid while that znode, or that version of its data, exists. The usage is the number of valid samples
+/// times the weight, so deletions need no bookkeeping. The position of the sample within each interval is random (stratified sampling), so
+/// that a periodic workload cannot make all samples hit its short-lived znodes.
+/// </para>
+/// <list type="number">
+/// <item>
+/// New samples stay in memory for up to a second and count locally at once. Most samples of short-lived locks never get further.
+/// </item>
+/// <item>
+/// A sync stores the samples that are still valid and reads the number of stored samples, which includes other instances' samples.
+/// </item>
+/// <item>Invalid samples inflate the estimate. They are pruned when the count has grown noticeably, and always before a rejection.</item>
+/// </list>
+/// <para>The class is thread-safe. A crash loses the samples of the last second.</para>
+/// </remarks>
+internal sealed class SampledMeter : UsageMeter
+{
+    /// <summary>Bounds the memory while ZooKeeper is unavailable. This many samples exceed any limit.</summary>
+    private const int MaxPending = 4_096;
+
+    private static readonly TimeSpan s_syncInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A rejection may use a pruning of this age, so that a flood of rejected requests does not become a flood of reads.</summary>
+    private static readonly TimeSpan s_maxAgeToReject = TimeSpan.FromMilliseconds(500);
+
+    private readonly UsageSamples _samples;
+    private readonly string _directory;
+    private readonly long _weight;
+    private readonly TimeProvider _clock;
+    private readonly SharedRefresh _sync;
+    private readonly Lock _gate = new();
+    private readonly List<(string Name, UsageSample Sample)> _pending = [];
+
+    /// <summary>The units written through this instance, and the position among them at which the next sample is taken.</summary>
+    private long _written;
+    private long _nextSample;
+
+    /// <summary>The number of samples that amounts to a noticeable change: a sixteenth of the limit.</summary>
+    private long _step = 1;
+    private int _storedCount;
+    private int _countAfterPrune;
+    private long? _syncedAt;
+    private long? _prunedAt;
+    private bool _isVerifying;
+    private bool _isSyncScheduled;
+    private bool _isSyncStarted;
+
+    internal SampledMeter(UsageSamples samples, string directory, long weight, TimeProvider clock)
+    {
+        (_samples, _directory, _weight, _clock) = (samples, directory, weight, clock);
+        _sync = new SharedRefresh(SyncAsync);
+        _nextSample = RandomPositionIn(interval: 0);
+    }
+
+    protected override long Stored
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return (_storedCount + _pending.Count) * _weight;
+            }
+        }
+    }
+
+    /// <summary>Counts <paramref name="amount"/> units that the account has stored in <paramref name="subject"/> (step 1).</summary>
+    internal void Add(long amount, UsageSample subject)
+    {
+        bool startsSync;
+        bool schedulesSync;
+        lock (_gate)
+        {
+            for (_written += amount; _nextSample < _written; _nextSample = RandomPositionIn((_nextSample / _weight) + 1))
+            {
+                if (_pending.Count < MaxPending)
+                {
+                    _pending.Add((RandomSource.Hex(16), subject));
+                }
+            }
+
+            startsSync = _pending.Count >= _step && TrySet(ref _isSyncStarted);
+            schedulesSync = _pending.Count > 0 && TrySet(ref _isSyncScheduled);
+        }
+
+        if (startsSync)
+        {
+            _ = SyncInBackgroundAsync();
+        }
+
+        if (schedulesSync)
+        {
+            _ = SyncLaterAsync();
+        }
+    }
+
+    /// <summary>
+    /// Only the first check waits for ZooKeeper. Later checks refresh in the background, which keeps the read off the request path.
+    /// </summary>
+    protected override async ValueTask RefreshIfStaleAsync(long limit, CancellationToken cancellationToken)
+    {
+        bool isUnknown;
+        bool startsSync;
+        lock (_gate)
+        {
+            _step = Math.Max(1, limit / _weight / 16);
+            isUnknown = _syncedAt is null;
+            startsSync = !isUnknown && IsOlder(_syncedAt, s_syncInterval) && TrySet(ref _isSyncStarted);
+        }
+
+        if (isUnknown)
+        {
+            await _sync.RunAsync(cancellationToken);
+        }
+        else if (startsSync)
+        {
+            _ = SyncInBackgroundAsync();
+        }
+    }
+
+    protected override async ValueTask VerifyAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            if (_pending.Count == 0 && !NeedsPruneToReject(_storedCount))
+            {
+                return;
+            }
+
+            _isVerifying = true;
+        }
+
+        await _sync.RunAsync(cancellationToken);
+    }
+
+    /// <summary>Sets a flag, and returns whether it was clear.</summary>
+    private static bool TrySet(ref bool flag) => !Interlocked.Exchange(ref flag, true);
+
+    /// <summary>Steps 2 and 3. <see cref="SharedRefresh"/> runs one call at a time.</summary>
+    private async Task SyncAsync()
+    {
+        (string Name, UsageSample Sample)[] batch;
+        bool isVerifying;
+        lock (_gate)
+        {
+            batch = [.. _pending];
+            isVerifying = _isVerifying;
+            _isVerifying = false;
+        }
+
+        int count = await _samples.AddAsync(_directory, batch);
+        bool prunes;
+        lock (_gate)
+        {
+            prunes = count >= _countAfterPrune + _step || (isVerifying && NeedsPruneToReject(count));
+        }
+
+        if (prunes)
+        {
+            count = await _samples.PruneAsync(_directory, CancellationToken.None);
+        }
+
+        lock (_gate)
+        {
+            _pending.RemoveRange(0, batch.Length);
+            _storedCount = count;
+            _countAfterPrune = prunes ? count : Math.Min(count, _countAfterPrune);
+            _syncedAt = _clock.GetTimestamp();
+            _prunedAt = prunes ? _syncedAt : _prunedAt;
+        }
+    }
+
+    private async Task SyncInBackgroundAsync()
+    {
+        await TrySyncAsync();
+        Volatile.Write(ref _isSyncStarted, false);
+    }
+
+    private async Task SyncLaterAsync()
+    {
+        await Task.Delay(s_syncInterval, _clock);
+        Volatile.Write(ref _isSyncScheduled, false);
+        await TrySyncAsync();
+    }
+
+    /// <summary>After a failure the samples stay pending, and the account's next write or check tries again.</summary>
+    private async Task TrySyncAsync() =>
+        await _sync.RunAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private bool NeedsPruneToReject(int count) => count > _countAfterPrune || IsOlder(_prunedAt, s_maxAgeToReject);
+
+    private bool IsOlder(long? timestamp, TimeSpan age) => timestamp is not { } at || _clock.GetElapsedTime(at) > age;
+
+    private long RandomPositionIn(long interval) => (interval * _weight) + (long)(RandomSource.NextDouble() * _weight);
+}

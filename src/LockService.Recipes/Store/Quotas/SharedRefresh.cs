@@ -1,0 +1,27 @@
+using LockService.Recipes.Store.Batching;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>Runs one refresh at a time. All callers that arrive during a refresh share the next one.</summary>
+internal sealed class SharedRefresh(Func<Task> refresh) : BatchingQueue<SharedRefresh.Request>(capacity: long.MaxValue)
+{
+    /// <summary>Waits for a refresh that starts after this call, and throws its exception if it fails.</summary>
+    internal Task RunAsync(CancellationToken cancellationToken)
+    {
+        var request = new Request();
+        Add(request);
+        return request.WaitAsync(cancellationToken);
+    }
+
+    protected override int CountFitting(Queue<Request> waiting) => waiting.Count;
+
+    protected override async Task ProcessBatchAsync()
+    {
+        await refresh();
+        CurrentBatch.ForEach(request => request.TrySetResult(true));
+    }
+
+    protected override void Fail(Exception failure) => CurrentBatch.ForEach(request => request.TrySetException(failure));
+
+    internal sealed class Request : BatchedRequest<bool>;
+}

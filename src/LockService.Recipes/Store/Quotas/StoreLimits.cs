@@ -1,0 +1,106 @@
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>
+/// Derives the storage limits from the memory of the store. The limits leave the rest of the memory for what cannot be rejected: responses
+/// in flight, state changes of data that is already stored, and the garbage of a busy server.
+/// </summary>
+/// <remarks>
+/// <code>
+/// | DataBytes | headroom for leases | ReserveBytes |      | RecordBytes | RecordReserveBytes |
+/// |&lt;--------- LeaseBytes ---------&gt;|
+/// </code>
+/// Each account may use <see cref="ShareOf"/> every limit. The class is thread-safe.
+/// </remarks>
+internal sealed class StoreLimits(CoordinationOptions options)
+{
+    /// <summary>
+    /// The approximate memory of a znode without its data. ZooKeeper 3.8 needs 400 to 900 bytes, depending on the path length.
+    /// </summary>
+    internal const int ZnodeBytes = 600;
+
+    /// <summary>The same for an idempotency record, whose path is always short.</summary>
+    internal const int RecordZnodeBytes = 400;
+
+    internal const string ShareSetting = "LockService:PrincipalSharePercent";
+    internal const string DataRateSetting = "LockService:DataMegabytesPerSecond";
+
+    /// <summary>The size of the longest name in a <c>getChildren</c> response.</summary>
+    private const int NameBytes = 204;
+
+    /// <summary>The heap that a ZooKeeper server needs for itself and for a few requests of the maximum size.</summary>
+    private const long ServerOverheadBytes = 24 * 1024 * 1024;
+
+    private volatile CoordinationOptions _options = options;
+
+    /// <summary>The setting from which the storage limits are derived, for error messages.</summary>
+    internal string MemorySetting => IsEmbedded ? "LockService:EmbeddedMaxMegabytes" : "LockService:ZooKeeperMegabytes";
+
+    /// <summary>What an operator must check before raising <see cref="MemorySetting"/>, for error messages.</summary>
+    internal string MemoryAdvice =>
+        IsEmbedded
+            ? $"The process needs three times as much memory as {MemorySetting}."
+            : $"{MemorySetting} must not exceed the heap size (-Xmx) of the ZooKeeper servers.";
+
+    /// <summary>The usage at which new leases are rejected.</summary>
+    internal long LeaseBytes => UsableBytes * 2 / 3;
+
+    /// <summary>The usage at which new data other than leases is rejected.</summary>
+    internal long DataBytes => LeaseBytes * 8 / 10;
+
+    /// <summary>
+    /// Extra capacity above <see cref="LeaseBytes"/> for using existing data, for example for delivering stored messages.
+    /// </summary>
+    internal long ReserveBytes => LeaseBytes / 10;
+
+    /// <summary>The budget for idempotency records.</summary>
+    internal long RecordBytes => (IsEmbedded ? MemoryBytes : UsableBytes) / 3;
+
+    /// <summary>
+    /// Extra capacity above <see cref="RecordBytes"/> for the records of requests that renew, release or delete something.
+    /// </summary>
+    internal long RecordReserveBytes => RecordBytes / 16;
+
+    /// <summary>
+    /// The maximum number of names of one kind. Listing a directory makes a ZooKeeper server allocate several times the size of the
+    /// response; the embedded store allocates only the response.
+    /// </summary>
+    internal int Names => (int)Math.Min(int.MaxValue, (IsEmbedded ? MemoryBytes * 2 : MemoryBytes) / 25 / NameBytes);
+
+    /// <summary>Whether accounts are limited to less than the whole.</summary>
+    internal bool HasShares => _options.CallerSharePercent < 100;
+
+    internal int SharePercent => _options.CallerSharePercent;
+
+    private bool IsEmbedded => _options.InProcess is not null;
+
+    private long MemoryBytes => _options.ZooKeeperMegabytes * 1024L * 1024;
+
+    /// <summary>
+    /// The memory for all znodes. The embedded store's setting already excludes its working memory, unlike a JVM's heap size.
+    /// </summary>
+    private long UsableBytes => IsEmbedded ? MemoryBytes * 8 / 10 : Math.Max(MemoryBytes / 4, (MemoryBytes - ServerOverheadBytes) * 4 / 10);
+
+    /// <summary>The number of message bodies to read in one request. A server holds three copies of a response in memory.</summary>
+    internal static int BodiesAtOnce(CoordinationOptions options) => Math.Clamp(options.ZooKeeperMegabytes / 16, 1, 20);
+
+    /// <summary>The part of a limit that one account may use.</summary>
+    internal long ShareOf(long limit) => Math.Max(1, limit * _options.CallerSharePercent / 100);
+
+    /// <summary>The bytes per second that one of <paramref name="instances"/> instances may write.</summary>
+    internal long BytesPerSecond(int instances) => _options.DataMegabytesPerSecond * 1024L * 1024 / instances;
+
+    /// <summary>
+    /// One instance's part of the memory in which a ZooKeeper server keeps its latest transactions
+    /// (<see cref="Commit.RecentTransactions"/>). The embedded store keeps none.
+    /// </summary>
+    internal long RecentTransactionBytes(int instances) => IsEmbedded ? long.MaxValue : MemoryBytes / 25 / instances;
+
+    /// <summary>Applies reloaded settings. The size of the embedded store cannot change while it runs.</summary>
+    internal void Update(CoordinationOptions reloaded) =>
+        _options = _options with
+        {
+            ZooKeeperMegabytes = IsEmbedded ? _options.ZooKeeperMegabytes : reloaded.ZooKeeperMegabytes,
+            DataMegabytesPerSecond = reloaded.DataMegabytesPerSecond,
+            CallerSharePercent = reloaded.CallerSharePercent,
+        };
+}

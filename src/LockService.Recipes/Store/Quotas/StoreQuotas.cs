@@ -1,0 +1,332 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Reads;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>
+/// Keeps clients from exhausting ZooKeeper's memory and disks, and keeps one account from using up what the others need. Every write passes
+/// through this class on its way into a commit pipeline, so a recipe is covered without calling it.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Four resources are limited: stored bytes, names of each kind, idempotency record bytes, and bytes written per second. Each has a
+/// service-wide limit (<see cref="StoreLimits"/>, measured by <see cref="StoreUsage"/>) and a share of it for each account (measured by
+/// <see cref="SampledMeter"/>). Each operation of a write carries a <see cref="QuotaCharge"/>, which names the account and the limit.
+/// </para>
+/// <list type="number">
+/// <item><see cref="AdmitAsync"/> computes the <see cref="WriteCost"/> for each account and reserves it, or rejects the write.</item>
+/// <item><see cref="OnCommitted"/> adds what the write has stored to the meters, including its exempt operations.</item>
+/// <item>The reservation ends when the commit call returns.</item>
+/// </list>
+/// <para>
+/// A znode is charged to the account that created it, and its data to the account of the last write. A rejection names the account
+/// (<see cref="QuotaExceededException.Account"/>), so that code which batches requests can retry without that account's requests.
+/// </para>
+/// <para>The class is thread-safe. An instance that runs without its background tasks enforces nothing.</para>
+/// </remarks>
+internal sealed class StoreQuotas
+{
+    /// <summary>The <c>Retry-After</c> for a storage limit. When capacity returns is unknown: it depends on deletions and expiry.</summary>
+    internal static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+
+    private const string RecordAdvice =
+        "A shorter Idempotency-Retention frees records sooner, and requests without a key are not affected.";
+
+    private readonly string _root;
+    private readonly Func<long?>? _diskHeadroom;
+    private readonly InstanceCount _instances;
+    private readonly TimeProvider _clock;
+    private readonly UsageSamples _samples;
+    private readonly AccountMeters _accounts;
+    private readonly DataRateLimiter _rate;
+    private readonly ConcurrentDictionary<string, ThrottledCleanup> _cleanups = new();
+
+    public StoreQuotas(
+        StoreReader store,
+        InstanceCount instances,
+        CoordinationOptions options,
+        TimeProvider clock,
+        ILogger<StoreUsage> logger
+    )
+    {
+        (_root, _instances, _clock) = (options.Root, instances, clock);
+        _diskHeadroom = options.DiskHeadroom;
+        Limits = new StoreLimits(options);
+        Usage = new StoreUsage(store, options.Root, clock, logger);
+        _samples = new UsageSamples(store, options.Root);
+        _accounts = new AccountMeters(_samples, Limits, clock);
+        _rate = new DataRateLimiter(Limits, instances, clock);
+    }
+
+    internal StoreLimits Limits { get; }
+
+    internal StoreUsage Usage { get; }
+
+    /// <summary>
+    /// Whether the store, or the current account's share of it, is more than 90 % full by the cached figures. Writes that cannot be
+    /// rejected then leave out their optional data.
+    /// </summary>
+    internal bool IsNearlyFull
+    {
+        get
+        {
+            long threshold = Limits.DataBytes / 10 * 9;
+            return Usage.Data.Used > threshold
+                || (Limited(StoreAccount.CurrentId) is { } account && _accounts.Data(account).Used > Limits.ShareOf(threshold));
+        }
+    }
+
+    /// <summary>Registers a cleanup that deletes expired entries of a directory, to be run early when capacity gets short.</summary>
+    /// <param name="directory">A directory directly below the root.</param>
+    /// <param name="cleanup">Deletes the expired entries.</param>
+    internal ThrottledCleanup RegisterCleanup(string directory, Func<CancellationToken, Task> cleanup) =>
+        _cleanups[directory[(_root.Length + 1)..]] = new ThrottledCleanup(cleanup, _clock);
+
+    /// <inheritdoc cref="UsageSamples.SweepAsync"/>
+    internal Task SweepAsync(CancellationToken cancellationToken) => _samples.SweepAsync(cancellationToken);
+
+    /// <summary>Checks that the current account could store <paramref name="bytes"/> of new data now. Reserves nothing.</summary>
+    /// <inheritdoc cref="AdmitAsync" path="/exception"/>
+    internal async Task CheckDataCapacityAsync(int bytes, CancellationToken cancellationToken)
+    {
+        if (_instances.IsKnown)
+        {
+            using var reservation = new Reservation();
+            await ReserveDataAsync(reservation, StoreAccount.CurrentId, StoreLimits.ZnodeBytes + bytes, QuotaClass.Data, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Checks that the current account may create an idempotency record. The check precedes the request, because a waiter's record is
+    /// written later by another client's release, which must not be rejected.
+    /// </summary>
+    /// <param name="mayUseReserve">True for a request that renews, releases or deletes something.</param>
+    /// <inheritdoc cref="AdmitAsync" path="/exception"/>
+    internal async ValueTask CheckRecordCapacityAsync(bool mayUseReserve)
+    {
+        FullDiskGuard.AdmitRecord(mayUseReserve, _diskHeadroom?.Invoke());
+        if (_instances.IsKnown)
+        {
+            using var reservation = new Reservation();
+            long limit = Limits.RecordBytes + (mayUseReserve ? Limits.RecordReserveBytes : 0);
+            await ReserveRecordsAsync(reservation, StoreAccount.CurrentId, StoreLimits.RecordZnodeBytes, limit, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Checks a write against the quotas and reserves capacity for it (step 1).</summary>
+    /// <returns>The reservation, to be disposed of when the write has finished; null if nothing was reserved.</returns>
+    /// <exception cref="QuotaExceededException">A limit would be exceeded.</exception>
+    /// <exception cref="StoreUnavailableException">The current usage could not be read in time.</exception>
+    internal async ValueTask<IDisposable?> AdmitAsync(AtomicWrite write, CancellationToken cancellationToken)
+    {
+        if (!_instances.IsKnown)
+        {
+            return null;
+        }
+
+        List<WriteCost> costs = WriteCost.Of(write, _root);
+        var reservation = new Reservation();
+        try
+        {
+            foreach (WriteCost cost in costs)
+            {
+                FullDiskGuard.Admit(cost, _diskHeadroom?.Invoke());
+                if (cost.Growth > 0)
+                {
+                    await ReserveDataAsync(reservation, cost.Account, cost.Growth, cost.GrowthClass, cancellationToken);
+                }
+
+                foreach (string kind in cost.NewNames)
+                {
+                    await ReserveNameAsync(reservation, cost.Account, kind, cancellationToken);
+                }
+
+                if (cost.RecordBytes > 0)
+                {
+                    await ReserveRecordsAsync(reservation, cost.Account, cost.RecordBytes, Limits.RecordBytes, cancellationToken);
+                }
+            }
+
+            if (costs.Exists(static cost => cost.RateBytes > 0))
+            {
+                _rate.Take(costs);
+            }
+
+            return reservation;
+        }
+        catch
+        {
+            reservation.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Counts what a committed write has stored (step 2).</summary>
+    internal void OnCommitted(AtomicWrite write, long zxid)
+    {
+        for (int i = 0; _instances.IsKnown && i < write.Operations.Count; i++)
+        {
+            if (write.StoresData(i))
+            {
+                Count(write.Operations[i], zxid);
+            }
+        }
+    }
+
+    private void Count(WriteOperation operation, long zxid)
+    {
+        string? account = Limited(operation.Charge.Account);
+        var znode = new UsageSample(operation.Path, zxid, IsData: false);
+        if (operation is WriteOperation.Create { Charge.Class: QuotaClass.IdempotencyRecord })
+        {
+            Usage.AddRecord(operation.DataBytes, zxid);
+            if (account is not null)
+            {
+                _accounts.Records(account).Add(StoreLimits.RecordZnodeBytes + operation.DataBytes, znode);
+            }
+
+            return;
+        }
+
+        // An exempt rewrite does not state its previous size. Its growth, if any, is seen by the next reading.
+        if (operation is not WriteOperation.SetData { Charge.Class: QuotaClass.Exempt })
+        {
+            Usage.Data.Add(Math.Max(0, WriteCost.GrowthOf(operation)));
+        }
+
+        string? kind = WriteCost.KindOfNewName(operation, _root);
+        if (kind is not null)
+        {
+            Usage.Names(kind).Add(1);
+        }
+
+        if (account is null)
+        {
+            return;
+        }
+
+        SampledMeter bytes = _accounts.Data(account);
+        bytes.Add(operation.DataBytes, znode with { IsData = true });
+        if (operation is WriteOperation.Create)
+        {
+            bytes.Add(StoreLimits.ZnodeBytes, znode);
+        }
+
+        if (kind is not null)
+        {
+            _accounts.Names(account, kind).Add(1, znode);
+        }
+    }
+
+    private ValueTask ReserveDataAsync(
+        Reservation reservation,
+        string? account,
+        long bytes,
+        QuotaClass quotaClass,
+        CancellationToken cancellationToken
+    )
+    {
+        long limit = quotaClass switch
+        {
+            QuotaClass.Data => Limits.DataBytes,
+            QuotaClass.Lease => Limits.LeaseBytes,
+            _ => Limits.LeaseBytes + Limits.ReserveBytes,
+        };
+        UsageMeter? own = Limited(account) is { } id ? _accounts.Data(id) : null;
+        return ReserveAsync(reservation, new Quota("stored bytes", limit, Usage.Data, own), account, bytes, cancellationToken);
+    }
+
+    private async ValueTask ReserveNameAsync(Reservation reservation, string? account, string kind, CancellationToken cancellationToken)
+    {
+        UsageMeter? own = Limited(account) is { } id ? _accounts.Names(id, kind) : null;
+        var quota = new Quota($"names of {kind}", Limits.Names, Usage.Names(kind), own);
+        await ReserveAsync(reservation, quota, account, amount: 1, cancellationToken);
+        if (quota.Total.Used > quota.Limit / 2 || own?.Used > Limits.ShareOf(quota.Limit) / 2)
+        {
+            _cleanups.GetValueOrDefault(kind)?.Trigger();
+        }
+    }
+
+    private ValueTask ReserveRecordsAsync(
+        Reservation reservation,
+        string? account,
+        long bytes,
+        long limit,
+        CancellationToken cancellationToken
+    )
+    {
+        UsageMeter? own = Limited(account) is { } id ? _accounts.Records(id) : null;
+        var quota = new Quota("idempotency record bytes", limit, Usage.Records, own, RecordAdvice);
+        return ReserveAsync(reservation, quota, account, bytes, cancellationToken);
+    }
+
+    /// <summary>
+    /// Reserves from the account's share first, so that an account over its share never holds capacity that others could use.
+    /// </summary>
+    private async ValueTask ReserveAsync(
+        Reservation reservation,
+        Quota quota,
+        string? account,
+        long amount,
+        CancellationToken cancellationToken
+    )
+    {
+        long share = Limits.ShareOf(quota.Limit);
+        if (quota.Own is { } own && !await reservation.TryAddAsync(own, amount, share, cancellationToken))
+        {
+            string advice = $"Raising {Limits.MemorySetting} also enlarges every principal's share.";
+            throw Reject($"{quota.What} of one principal", own.Used, share, StoreLimits.ShareSetting, advice);
+        }
+
+        if (!await reservation.TryAddAsync(quota.Total, amount, quota.Limit, cancellationToken))
+        {
+            throw Reject(quota.What, quota.Total.Used, quota.Limit, Limits.MemorySetting, Limits.MemoryAdvice);
+        }
+
+        QuotaExceededException Reject(string what, long used, long limit, string setting, string advice)
+        {
+            foreach ((_, ThrottledCleanup cleanup) in _cleanups)
+            {
+                cleanup.Trigger();
+            }
+
+            return new QuotaExceededException(what, used, limit, RetryAfter, setting)
+            {
+                Account = account,
+                Advice = $"{advice} {quota.Advice}".TrimEnd(),
+            };
+        }
+    }
+
+    /// <summary>The account, or null if shares are turned off.</summary>
+    private string? Limited(string? account) => Limits.HasShares ? account : null;
+
+    /// <summary>A service-wide limit with its meter, and the meter of the paying account if that account has a share.</summary>
+    private readonly record struct Quota(string What, long Limit, UsageMeter Total, UsageMeter? Own, string? Advice = null);
+
+    /// <summary>The capacity that one write holds while it is in flight.</summary>
+    private sealed class Reservation : IDisposable
+    {
+        private List<(UsageMeter Meter, long Amount)>? _held;
+
+        public void Dispose()
+        {
+            _held?.ForEach(static held => held.Meter.Release(held.Amount));
+            _held = null;
+        }
+
+        internal async ValueTask<bool> TryAddAsync(UsageMeter meter, long amount, long limit, CancellationToken cancellationToken)
+        {
+            if (!await meter.TryReserveAsync(amount, limit, cancellationToken))
+            {
+                return false;
+            }
+
+            (_held ??= []).Add((meter, amount));
+            return true;
+        }
+    }
+}

@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>The service-wide usage of the store: data bytes, idempotency record bytes, and the number of names of each kind.</summary>
+/// <remarks>
+/// <para>
+/// ZooKeeper's quota statistics give the size of the whole tree (<see cref="UsageOperations"/>), and <see cref="RecordTotals"/> gives the
+/// part of it that is idempotency records. The rest is data. A directory's child count is its number of names. All are read together, at
+/// most once a second unless a limit is near, and this instance adds its own commits to the reading.
+/// </para>
+/// <para>
+/// Writes of other instances are therefore seen up to a second late, and their records count as data for the few seconds until the totals
+/// include them. The class is thread-safe.
+/// </para>
+/// </remarks>
+internal sealed partial class StoreUsage
+{
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(1);
+
+    /// <summary>A rejection may use a reading of this age, so that a flood of rejected requests does not become a flood of reads.</summary>
+    private static readonly TimeSpan s_maxAgeToReject = TimeSpan.FromMilliseconds(50);
+
+    private readonly StoreReader _store;
+    private readonly string _root;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _logger;
+    private readonly SharedRefresh _refresh;
+    private readonly ConcurrentDictionary<string, Meter> _names = new();
+    private readonly Lock _gate = new();
+
+    /// <summary>The records that this instance has committed and that the published totals did not include yet, by transaction.</summary>
+    private readonly List<RecordTotals> _unpublished = [];
+    private string? _statisticsPath;
+    private bool _isDenied;
+
+    internal StoreUsage(StoreReader store, string root, TimeProvider clock, ILogger<StoreUsage> logger)
+    {
+        (_store, _root, _clock, _logger) = (store, root, clock, logger);
+        _refresh = new SharedRefresh(ReadAsync);
+        Data = new Meter(this);
+        Records = new Meter(this);
+    }
+
+    /// <summary>The memory used by everything except idempotency records, in bytes.</summary>
+    internal Meter Data { get; }
+
+    /// <summary>The memory used by idempotency records, in bytes.</summary>
+    internal Meter Records { get; }
+
+    /// <summary>The meters of the kinds for which this instance has created a name.</summary>
+    internal IEnumerable<KeyValuePair<string, Meter>> AllNames => _names;
+
+    /// <summary>The number of names of a kind, which is the name of a directory directly below the root.</summary>
+    internal Meter Names(string kind) => _names.GetOrAdd(kind, static (_, usage) => new Meter(usage), this);
+
+    /// <summary>Counts an idempotency record that this instance has committed.</summary>
+    internal void AddRecord(int dataBytes, long zxid)
+    {
+        lock (_gate)
+        {
+            if (_unpublished is [.., var last] && last.Zxid == zxid)
+            {
+                _unpublished[^1] = new RecordTotals(last.Count + 1, last.DataBytes + dataBytes, zxid);
+            }
+            else
+            {
+                _unpublished.Add(new RecordTotals(1, dataBytes, zxid));
+            }
+
+            Records.Add(StoreLimits.RecordZnodeBytes + dataBytes);
+        }
+    }
+
+    private async Task ReadAsync()
+    {
+        // Commits from here on may or may not be in the reading. They stay added, which errs on the high side.
+        long dataAdded = Data.Added;
+        (string Kind, Meter Meter, long Added)[] kinds = [.. _names.Select(kind => (kind.Key, kind.Value, kind.Value.Added))];
+        (NodeUsage tree, ReadBatchResult read) = await _store.ReadAsync(
+            async (client, token) =>
+            {
+                var batch = new ReadBatch();
+                Array.ForEach(kinds, kind => batch.GetData($"{_root}/{kind.Kind}"));
+                Task<NodeUsage> statistics = ReadStatisticsAsync(client, token);
+                Task<ReadBatchResult> directories = client.ReadAsync(batch.GetData(RecordTotals.PathOf(_root)), token);
+                await Task.WhenAll(statistics, directories);
+                return (await statistics, await directories);
+            },
+            CancellationToken.None
+        );
+        for (int i = 0; i < kinds.Length; i++)
+        {
+            kinds[i].Meter.SetReading(NodeAt(i)?.Stat.ChildCount ?? 0, kinds[i].Added);
+        }
+
+        NodeData? recordsNode = NodeAt(kinds.Length);
+        RecordTotals published = recordsNode is null ? default : RecordTotals.Parse(recordsNode.Data.Span);
+        lock (_gate)
+        {
+            _unpublished.RemoveAll(commit => commit.Zxid <= published.Zxid);
+            long records = published.Count + _unpublished.Sum(commit => commit.Count);
+            long recordData = published.DataBytes + _unpublished.Sum(commit => commit.DataBytes);
+            Records.SetReading((records * StoreLimits.RecordZnodeBytes) + recordData, Records.Added);
+
+            long dataZnodes = tree.Nodes - records - (recordsNode?.Stat.ChildCount ?? 0);
+            Data.SetReading(Math.Max(0, (dataZnodes * StoreLimits.ZnodeBytes) + tree.Bytes - recordData), dataAdded);
+        }
+
+        NodeData? NodeAt(int index) => read.Error(index) == ErrorCode.Ok ? read.Data(index) : null;
+    }
+
+    /// <returns>The size of the whole tree, or zeros if ZooKeeper does not provide it.</returns>
+    private async Task<NodeUsage> ReadStatisticsAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        if (_isDenied)
+        {
+            return default;
+        }
+
+        string reason = "the quota statistics are missing";
+        try
+        {
+            for (int attempt = 0; attempt < 2; attempt++)
+            {
+                _statisticsPath ??= await client.CountUsageAsync(_root, cancellationToken);
+                if (await client.GetUsageAsync(_statisticsPath, cancellationToken) is { } usage)
+                {
+                    return usage;
+                }
+
+                // ZooKeeper's data was replaced, or an operator removed the quota znodes. Create them again.
+                _statisticsPath = null;
+            }
+        }
+        catch (RequestRejectedException e) when (!RetryPipelines.IsTransient(e))
+        {
+            reason = e.Message;
+        }
+
+        _isDenied = true;
+        Log.StatisticsUnavailable(_logger, reason);
+        return default;
+    }
+
+    /// <summary>One figure of the shared reading.</summary>
+    internal sealed class Meter(StoreUsage usage) : UsageMeter
+    {
+        private volatile MeterReading? _reading;
+        private long _added;
+
+        /// <summary>Whether the figure has been read at least once.</summary>
+        internal bool IsKnown => _reading is not null;
+
+        /// <summary>The total that this instance has committed since it started.</summary>
+        internal long Added => Interlocked.Read(ref _added);
+
+        protected override long Stored => _reading is { } reading ? reading.Value + Added - reading.AddedBefore : Added;
+
+        internal void Add(long amount) => Interlocked.Add(ref _added, amount);
+
+        /// <param name="value">The figure that was read.</param>
+        /// <param name="addedBefore">The part of <see cref="Added"/> that the figure is known to include.</param>
+        internal void SetReading(long value, long addedBefore) =>
+            _reading = new MeterReading(value, addedBefore, usage._clock.GetTimestamp());
+
+        // When this instance writes fast, the others probably do too, so a second is too long to rely on the reading.
+        protected override ValueTask RefreshIfStaleAsync(long limit, CancellationToken cancellationToken) =>
+            RefreshAsync(s_maxAge, maxAdded: limit / 16, cancellationToken);
+
+        protected override ValueTask VerifyAsync(CancellationToken cancellationToken) =>
+            RefreshAsync(s_maxAgeToReject, maxAdded: 0, cancellationToken);
+
+        private async ValueTask RefreshAsync(TimeSpan maxAge, long maxAdded, CancellationToken cancellationToken)
+        {
+            if (_reading is not { } reading || usage._clock.GetElapsedTime(reading.At) > maxAge || Added - reading.AddedBefore > maxAdded)
+            {
+                await usage._refresh.RunAsync(cancellationToken);
+            }
+        }
+
+        private sealed record MeterReading(long Value, long AddedBefore, long At);
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(
+            36,
+            LogLevel.Warning,
+            "Cannot read ZooKeeper's quota statistics ({Reason}), so the limit on stored bytes is not enforced. Allow the service to create znodes below /zookeeper/quota"
+        )]
+        internal static partial void StatisticsUnavailable(ILogger logger, string reason);
+    }
+}

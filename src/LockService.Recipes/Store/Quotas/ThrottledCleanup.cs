@@ -1,0 +1,38 @@
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>Runs a cleanup in the background on demand, for at most a tenth of the time however often it is triggered.</summary>
+internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, TimeProvider clock)
+{
+    private const int PauseFactor = 9;
+
+    private bool _isBusy;
+
+    /// <summary>Starts the cleanup, unless it is running or pausing after a run.</summary>
+    internal void Trigger()
+    {
+        if (!Interlocked.Exchange(ref _isBusy, true))
+        {
+            _ = RunAsync();
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        // The cleanup is not the work of the request that happened to trigger it.
+        StoreAccount.Current = null;
+        long started = clock.GetTimestamp();
+        try
+        {
+            await cleanup(CancellationToken.None);
+        }
+        catch (Exception e) when (e is CoordinationException or ZooKeeperException)
+        {
+            // The next request that finds the store full triggers another run.
+        }
+
+        await Task.Delay(clock.GetElapsedTime(started) * PauseFactor, clock);
+        Volatile.Write(ref _isBusy, false);
+    }
+}

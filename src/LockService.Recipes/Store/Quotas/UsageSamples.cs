@@ -1,0 +1,153 @@
+using System.Globalization;
+using System.Text;
+using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>Stores the samples of the <see cref="SampledMeter"/>s, and deletes the samples whose subject no longer exists.</summary>
+/// <remarks>
+/// <code>&lt;root&gt;/shares/&lt;account&gt;.&lt;resource&gt;/&lt;random&gt;   persistent; data: see <see cref="UsageSample"/></code>
+/// Samples bypass the commit pipelines. Their names are unique, so creating or deleting one twice is harmless.
+/// </remarks>
+internal sealed class UsageSamples(StoreReader store, string root)
+{
+    /// <summary>The number of requests that are pipelined.</summary>
+    private const int ChunkSize = 100;
+
+    private readonly string _parent = $"{root}/shares";
+
+    /// <summary>The directory of one meter.</summary>
+    internal string DirectoryOf(string account, string resource) => $"{_parent}/{account}.{resource}";
+
+    /// <summary>Stores the samples whose subject still exists.</summary>
+    /// <returns>The number of samples in the directory afterwards, including those of other instances.</returns>
+    internal async Task<int> AddAsync(string directory, IEnumerable<(string Name, UsageSample Sample)> samples)
+    {
+        foreach ((string Name, UsageSample Sample)[] chunk in samples.Chunk(ChunkSize))
+        {
+            await store.ReadAsync(
+                (client, token) => Task.WhenAll(chunk.Select(one => AddIfLiveAsync(client, $"{directory}/{one.Name}", one.Sample, token))),
+                CancellationToken.None
+            );
+        }
+
+        Stat? stat = await store.ReadAsync((client, token) => client.ExistsAsync(directory, token), CancellationToken.None);
+        return stat?.ChildCount ?? 0;
+    }
+
+    /// <summary>Deletes the samples whose subject no longer exists.</summary>
+    /// <returns>The number of samples left.</returns>
+    internal async Task<int> PruneAsync(string directory, CancellationToken cancellationToken)
+    {
+        int live = 0;
+        foreach (string[] names in (await store.GetNamesAsync(directory, cancellationToken)).Chunk(ChunkSize))
+        {
+            string[] paths = [.. names.Select(name => $"{directory}/{name}")];
+            live += await store.ReadAsync((client, token) => PruneAsync(client, paths, token), cancellationToken);
+        }
+
+        return live;
+    }
+
+    /// <summary>Prunes all directories and deletes the empty ones, so that idle accounts leave nothing behind.</summary>
+    internal async Task SweepAsync(CancellationToken cancellationToken)
+    {
+        foreach (string name in await store.GetNamesAsync(_parent, cancellationToken))
+        {
+            string directory = $"{_parent}/{name}";
+            if (await PruneAsync(directory, cancellationToken) == 0)
+            {
+                await store.ReadAsync((client, token) => TryDeleteAsync(client, directory, token), cancellationToken);
+            }
+        }
+    }
+
+    private static async Task<bool> AddIfLiveAsync(
+        ZooKeeperClient client,
+        string path,
+        UsageSample sample,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!sample.IsLive(await client.ExistsAsync(sample.Path, cancellationToken)))
+        {
+            return false;
+        }
+
+        try
+        {
+            return await NodeTree.EnsureAsync(client, path, sample.ToBytes(), cancellationToken);
+        }
+        catch (RequestRejectedException e) when (!RetryPipelines.IsTransient(e))
+        {
+            // The store is full. Losing a sample is better than failing the request that waits for it, which may free space.
+            return false;
+        }
+    }
+
+    private static async Task<int> PruneAsync(ZooKeeperClient client, string[] paths, CancellationToken cancellationToken)
+    {
+        var batch = new ReadBatch();
+        Array.ForEach(paths, path => batch.GetData(path));
+        ReadBatchResult read = await client.ReadAsync(batch, cancellationToken);
+        bool[] kept = await Task.WhenAll(paths.Select((path, index) => KeepIfLiveAsync(path, read.Data(index))));
+        return kept.Count(isKept => isKept);
+
+        async Task<bool> KeepIfLiveAsync(string path, NodeData? node)
+        {
+            if (node is null)
+            {
+                return false;
+            }
+
+            if (UsageSample.Parse(node.Data.Span) is { } sample && sample.IsLive(await client.ExistsAsync(sample.Path, cancellationToken)))
+            {
+                return true;
+            }
+
+            await TryDeleteAsync(client, path, cancellationToken);
+            return false;
+        }
+    }
+
+    private static async Task<bool> TryDeleteAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.DeleteAsync(path, -1, cancellationToken);
+            return true;
+        }
+        catch (RequestRejectedException e) when (e.Code is ErrorCode.NoNode or ErrorCode.NotEmpty)
+        {
+            // Another instance deleted the znode first, or has just added a sample to the directory.
+            return false;
+        }
+    }
+}
+
+/// <summary>A pointer to something that an account has stored: a znode, or one version of a znode's data.</summary>
+/// <param name="Path">The znode.</param>
+/// <param name="Zxid">The transaction that created the znode or wrote the data.</param>
+/// <param name="IsData">True if the subject is the data, which ends with the next write; false if it is the znode itself.</param>
+internal readonly record struct UsageSample(string Path, long Zxid, bool IsData)
+{
+    private const string Data = "data";
+    private const string Znode = "znode";
+
+    /// <summary>Parses <c>&lt;zxid&gt; data|znode &lt;path&gt;</c>; null if the text has another format.</summary>
+    internal static UsageSample? Parse(ReadOnlySpan<byte> text)
+    {
+        string[] fields = Encoding.UTF8.GetString(text).Split(' ', 3);
+        return fields.Length == 3 && long.TryParse(fields[0], CultureInfo.InvariantCulture, out long zxid)
+            ? new UsageSample(fields[2], zxid, fields[1] == Data)
+            : null;
+    }
+
+    internal byte[] ToBytes() =>
+        Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Zxid} {(IsData ? Data : Znode)} {Path}"));
+
+    /// <summary>Whether the subject still exists, given the current state of the znode.</summary>
+    internal bool IsLive(Stat? znode) => znode is { } stat && Zxid == (IsData ? stat.ModifiedZxid : stat.CreatedZxid);
+}

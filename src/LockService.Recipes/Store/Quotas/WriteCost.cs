@@ -1,0 +1,136 @@
+using LockService.Recipes.Store.Commit;
+
+namespace LockService.Recipes.Store.Quotas;
+
+/// <summary>What one account's operations in an <see cref="AtomicWrite"/> need from the quotas.</summary>
+/// <remarks>
+/// Deletions earn no credit. The size and the owner of a deleted znode are unknown here, and a credit would let a client pass any amount of
+/// new data through a full store by combining it with a release or an acknowledgement.
+/// </remarks>
+internal sealed class WriteCost(string? account)
+{
+    /// <summary>The first KiB of each znode's data does not count against the data rate, so small writes are never rate limited.</summary>
+    private const int RateFreeBytes = 1024;
+
+    private List<string>? _newNames;
+
+    internal string? Account => account;
+
+    /// <summary>By how many bytes the operations that can be rejected grow the store.</summary>
+    internal long Growth { get; private set; }
+
+    /// <summary>The class with the lowest limit among those operations.</summary>
+    internal QuotaClass GrowthClass { get; private set; } = QuotaClass.Existing;
+
+    /// <summary>The size of the large idempotency records. Small records were admitted before the request started.</summary>
+    internal long RecordBytes { get; private set; }
+
+    /// <summary>The kind of every name that is created, such as <c>counters</c>.</summary>
+    internal IReadOnlyList<string> NewNames => _newNames ?? (IReadOnlyList<string>)[];
+
+    /// <summary>The bytes that count against the data rate.</summary>
+    internal long RateBytes { get; private set; }
+
+    /// <summary>
+    /// Whether the data rate may reject the write. If not, <see cref="RateBytes"/> only delays the account's later writes.
+    /// </summary>
+    internal bool IsRateLimited { get; private set; }
+
+    /// <summary>Computes the cost of a write for each account that has one.</summary>
+    internal static List<WriteCost> Of(AtomicWrite write, string root)
+    {
+        List<WriteCost> costs = [];
+        for (int i = 0; i < write.Operations.Count; i++)
+        {
+            if (write.StoresData(i))
+            {
+                WriteOperation operation = write.Operations[i];
+                CostOf(operation.Charge.Account).Add(operation, write.IsExempt, root);
+            }
+        }
+
+        foreach (EmbeddedData data in write.IsExempt ? [] : write.Embedded)
+        {
+            CostOf(data.Charge.Account).AddGrowth(data.Charge.Class, data.Bytes, data.Bytes - data.PreviousBytes);
+        }
+
+        return costs;
+
+        WriteCost CostOf(string? payer)
+        {
+            foreach (WriteCost known in costs)
+            {
+                if (known.Account == payer)
+                {
+                    return known;
+                }
+            }
+
+            costs.Add(new WriteCost(payer));
+            return costs[^1];
+        }
+    }
+
+    /// <summary>
+    /// The kind of name that the operation creates, if its path is <c>&lt;root&gt;/&lt;kind&gt;/&lt;name&gt;</c>; otherwise null.
+    /// </summary>
+    internal static string? KindOfNewName(WriteOperation operation, string root)
+    {
+        string path = operation.Path;
+        int lastSlash = path.LastIndexOf('/');
+        bool isName =
+            operation is WriteOperation.Create
+            && lastSlash > root.Length
+            && path.LastIndexOf('/', lastSlash - 1) == root.Length
+            && path.StartsWith(root, StringComparison.Ordinal);
+        return isName ? path[(root.Length + 1)..lastSlash] : null;
+    }
+
+    private void Add(WriteOperation operation, bool isExempt, string root)
+    {
+        QuotaClass quotaClass = operation.Charge.Class;
+        if (quotaClass == QuotaClass.Prepaid)
+        {
+            return;
+        }
+
+        RateBytes += Math.Max(0, operation.DataBytes - RateFreeBytes);
+        if (isExempt || quotaClass == QuotaClass.Exempt)
+        {
+            return;
+        }
+
+        if (quotaClass == QuotaClass.IdempotencyRecord)
+        {
+            if (operation.DataBytes > RecordTotals.SmallRecordBytes)
+            {
+                RecordBytes += StoreLimits.RecordZnodeBytes + operation.DataBytes;
+                IsRateLimited = true;
+            }
+
+            return;
+        }
+
+        AddGrowth(quotaClass, operation.DataBytes, GrowthOf(operation));
+        if (KindOfNewName(operation, root) is { } kind)
+        {
+            (_newNames ??= []).Add(kind);
+        }
+    }
+
+    /// <summary>By how many bytes an operation that stores data grows the store; zero or less if it does not.</summary>
+    internal static int GrowthOf(WriteOperation operation) =>
+        operation is WriteOperation.SetData set ? set.DataBytes - set.PreviousBytes : StoreLimits.ZnodeBytes + operation.DataBytes;
+
+    private void AddGrowth(QuotaClass quotaClass, int dataBytes, int growth)
+    {
+        // An update of existing state mostly rewrites what the service keeps there. Only its growth comes from the client.
+        int clientBytes = quotaClass == QuotaClass.Existing ? Math.Min(dataBytes, growth) : dataBytes;
+        IsRateLimited |= clientBytes > RateFreeBytes;
+        if (growth > 0)
+        {
+            Growth += growth;
+            GrowthClass = quotaClass < GrowthClass ? quotaClass : GrowthClass;
+        }
+    }
+}

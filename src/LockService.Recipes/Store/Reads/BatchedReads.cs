@@ -1,0 +1,184 @@
+using System.Runtime.CompilerServices;
+using LockService.Recipes.Store.Batching;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>
+/// Batches concurrent reads. While one read request is in flight on a session, further reads accumulate, and the next request takes them
+/// all. One <c>sync</c> precedes the request if any of its reads must be linearizable.
+/// </summary>
+/// <remarks>
+/// Thread-safe. An idle session sends a read at once. A connection loss fails all reads of the batch; retrying is up to the callers.
+/// <para>ZooKeeper holds several copies of each response in memory until it is sent. To bound that, identical reads in a batch are merged,
+/// and large bodies go through a separate queue with small batches.</para>
+/// </remarks>
+/// <param name="bodiesAtOnce">The maximum number of bodies, of up to 256 KiB each, in one request.</param>
+internal sealed class BatchedReads(int bodiesAtOnce = 20)
+{
+    /// <summary>
+    /// The maximum number of operations in a batch (128 listings), so that one large response does not delay other reads for long.
+    /// </summary>
+    private const int MaxParts = 256;
+
+    private static readonly Action<ReadBatch, string> s_addListing = DirectoryListing.AddTo;
+    private static readonly Action<ReadBatch, string> s_addChildren = static (batch, path) => batch.GetChildren(path);
+    private static readonly Action<ReadBatch, string> s_addData = static (batch, path) => batch.GetData(path);
+
+    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueue> _queues = [];
+    private readonly ConditionalWeakTable<ZooKeeperClient, SessionQueue> _bodyQueues = [];
+
+    /// <summary>Lists a directory; null if it does not exist. With <c>latest</c>, the read is linearizable.</summary>
+    /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
+    internal async Task<DirectoryListing?> ListAsync(
+        ZooKeeperClient client,
+        string path,
+        bool latest,
+        CancellationToken cancellationToken
+    ) => (await ListAsync(client, [path], latest, cancellationToken))[0];
+
+    /// <summary>Lists several directories. The listings are not guaranteed to form one snapshot.</summary>
+    internal Task<DirectoryListing?[]> ListAsync(
+        ZooKeeperClient client,
+        IReadOnlyList<string> paths,
+        bool latest,
+        CancellationToken cancellationToken
+    ) => ReadAsync(QueueOf(client), paths, latest, DirectoryListing.Parts, s_addListing, DirectoryListing.From, cancellationToken);
+
+    /// <summary>Reads the names of a znode's children; empty if the znode does not exist. The read is linearizable.</summary>
+    /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
+    internal async Task<IReadOnlyList<string>> GetNamesAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
+        (
+            await ReadAsync(
+                QueueOf(client),
+                [path],
+                true,
+                1,
+                s_addChildren,
+                static (result, index) => result.Children(index),
+                cancellationToken
+            )
+        )[0]
+        ?? [];
+
+    /// <summary>
+    /// Reads the data of several znodes in one request; null for each that does not exist. With <c>latest</c>, the read is linearizable.
+    /// </summary>
+    /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
+    internal Task<NodeData?[]> GetDataAsync(
+        ZooKeeperClient client,
+        IReadOnlyList<string> paths,
+        bool latest,
+        CancellationToken cancellationToken
+    ) => ReadAsync(QueueOf(client), paths, latest, 1, s_addData, static (result, index) => result.Data(index), cancellationToken);
+
+    /// <summary>Reads znodes whose data may be large, a few per request and without a sync.</summary>
+    /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
+    internal async Task<NodeData?[]> GetBodiesAsync(ZooKeeperClient client, IEnumerable<string> paths, CancellationToken cancellationToken)
+    {
+        SessionQueue line = _bodyQueues.GetValue(client, of => new SessionQueue(of, bodiesAtOnce));
+        NodeData?[][] read = await Task.WhenAll(
+            paths
+                .Chunk(bodiesAtOnce)
+                .Select(some => ReadAsync(line, some, false, 1, s_addData, static (result, index) => result.Data(index), cancellationToken))
+        );
+        return [.. read.SelectMany(some => some)];
+    }
+
+    private SessionQueue QueueOf(ZooKeeperClient client) => _queues.GetValue(client, static of => new SessionQueue(of, MaxParts));
+
+    private static async Task<T[]> ReadAsync<T>(
+        SessionQueue line,
+        IReadOnlyList<string> paths,
+        bool latest,
+        int partsEach,
+        Action<ReadBatch, string> addTo,
+        Func<ReadBatchResult, int, T> takeFrom,
+        CancellationToken cancellationToken
+    )
+    {
+        if (paths.Count == 0)
+        {
+            return [];
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        var request = new Request(paths, partsEach, latest, addTo);
+        line.Add(request);
+        ReadBatchResult result = await request.WaitAsync(cancellationToken);
+        return [.. paths.Select((_, i) => takeFrom(result, request.Index + (partsEach * i)))];
+    }
+
+    /// <summary>The reads of one session.</summary>
+    private sealed class SessionQueue(ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(capacity: long.MaxValue)
+    {
+        protected override int CountFitting(Queue<Request> waiting)
+        {
+            int count = 0;
+            int parts = 0;
+            foreach (Request request in waiting)
+            {
+                parts += request.Parts;
+                if (count > 0 && parts > maxParts)
+                {
+                    break;
+                }
+
+                count++;
+            }
+
+            return count;
+        }
+
+        protected override async Task ProcessBatchAsync()
+        {
+            var batch = new ReadBatch();
+            var places = new Dictionary<(Action<ReadBatch, string>, string), int>();
+            foreach (Request request in CurrentBatch)
+            {
+                request.AddTo(batch, places);
+            }
+
+            // The server handles a session's requests in order, so the read can be pipelined behind the sync in one round trip.
+            Task sync = CurrentBatch.Exists(request => request.Latest) ? client.SyncAsync("/") : Task.CompletedTask;
+            Task<ReadBatchResult> read = client.ReadAsync(batch);
+            // Await both tasks first, so that the read's exception is observed even if the sync has failed.
+            await Task.WhenAll(sync, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sync;
+            ReadBatchResult result = await read;
+            CurrentBatch.ForEach(request => request.TrySetResult(result));
+        }
+
+        protected override void Fail(Exception failure) => CurrentBatch.ForEach(request => request.TrySetException(failure));
+    }
+
+    private sealed class Request(IReadOnlyList<string> paths, int partsEach, bool latest, Action<ReadBatch, string> addTo)
+        : BatchedRequest<ReadBatchResult>
+    {
+        internal int Parts => partsEach * paths.Count;
+
+        internal bool Latest => latest;
+
+        /// <summary>The index of this request's first result in the batch's results.</summary>
+        internal int Index { get; private set; }
+
+        /// <param name="batch">The batch to add the reads to.</param>
+        /// <param name="places">
+        /// The result indexes of the single-path reads already in the batch, so that duplicates can share them.
+        /// </param>
+        internal void AddTo(ReadBatch batch, Dictionary<(Action<ReadBatch, string>, string), int> places)
+        {
+            Index = batch.Count;
+            if (paths.Count == 1 && !places.TryAdd((addTo, paths[0]), Index))
+            {
+                Index = places[(addTo, paths[0])];
+                return;
+            }
+
+            foreach (string path in paths)
+            {
+                addTo(batch, path);
+            }
+        }
+    }
+}

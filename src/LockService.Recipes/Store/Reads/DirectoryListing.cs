@@ -1,0 +1,28 @@
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>The children of a znode, and the znode itself as read just after them.</summary>
+/// <param name="Names">The names of the children, in no particular order.</param>
+/// <param name="Directory">The parent znode.</param>
+internal sealed record DirectoryListing(IReadOnlyList<string> Names, NodeData Directory)
+{
+    /// <summary>The number of operations that a listing takes in a read batch.</summary>
+    internal const int Parts = 2;
+
+    /// <summary>
+    /// The zxid of the last creation or deletion of a child (pzxid). If it equals a child's creation zxid, the children have not changed
+    /// since that child was created.
+    /// </summary>
+    internal long ChildrenZxid => Directory.Stat.ChildrenZxid;
+
+    /// <summary>
+    /// Adds a listing to a batch. The stat is read after the names, so an unchanged pzxid proves that the names were still current.
+    /// </summary>
+    internal static void AddTo(ReadBatch batch, string path) => batch.GetChildren(path).GetData(path);
+
+    /// <summary>Extracts a listing from a batch's results; null if the znode does not exist.</summary>
+    /// <exception cref="RequestRejectedException">ZooKeeper rejected the read.</exception>
+    internal static DirectoryListing? From(ReadBatchResult result, int index) =>
+        result.Children(index) is { } names && result.Data(index + 1) is { } directory ? new DirectoryListing(names, directory) : null;
+}

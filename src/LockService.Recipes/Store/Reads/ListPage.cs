@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>A request for one page of a list. It gives all resource kinds the same filtering, ordering and paging.</summary>
+internal sealed class ListPage
+{
+    /// <summary>The maximum page size.</summary>
+    internal const int MaxLimit = 1_000;
+
+    private readonly string _prefix;
+    private readonly string _after;
+    private readonly int _limit;
+    private readonly ConcurrentDictionary<string, string> _unreadable = new();
+
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="MaxLimit"/>.</param>
+    internal ListPage(string prefix, string after, int limit)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        ArgumentNullException.ThrowIfNull(after);
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxLimit);
+        (_prefix, _after, _limit) = (prefix, after, limit);
+    }
+
+    /// <summary>The number of items to read. One more than the page size shows whether there is a next page.</summary>
+    internal int ReadAtOnce => _limit + 1;
+
+    /// <summary>Lists a directory after a sync, and loads items in name order until the page is full.</summary>
+    internal Task<Page<T>> ReadAsync<T>(
+        BatchedReads reads,
+        ZooKeeperClient client,
+        string directory,
+        Func<string[], IAsyncEnumerable<T>> find,
+        Func<T, string> nameOf,
+        CancellationToken cancellationToken
+    ) => ReadAsync(reads, client, [directory], find, nameOf, cancellationToken);
+
+    /// <summary>Reads a page from the union of the names in several directories.</summary>
+    internal async Task<Page<T>> ReadAsync<T>(
+        BatchedReads reads,
+        ZooKeeperClient client,
+        string[] directories,
+        Func<string[], IAsyncEnumerable<T>> find,
+        Func<T, string> nameOf,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<string>[] listed = await Task.WhenAll(
+            directories.Select(directory => reads.GetNamesAsync(client, directory, cancellationToken))
+        );
+        string[] names = NamesOf(listed.SelectMany(some => some).Distinct());
+        return Cut(await find(names).Take(ReadAtOnce).ToListAsync(cancellationToken), nameOf);
+    }
+
+    /// <summary>
+    /// Converts znode names to resource names, and returns in order the names that match the prefix and follow the cursor.
+    /// </summary>
+    internal string[] NamesOf(IEnumerable<string> nodes) =>
+        [.. nodes.Select(ResourceName.OfNode).Where(IsWanted).Order(ResourceName.Order)];
+
+    /// <summary>Builds the page. The items must number at least <see cref="ReadAtOnce"/> unless this is the last page.</summary>
+    internal Page<T> Cut<T>(List<T> items, Func<T, string> nameOf)
+    {
+        string? next = items.Count <= _limit ? null : nameOf(items[_limit - 1]);
+        IEnumerable<UnreadableResource> unreadable = _unreadable
+            .Where(entry => next is null || ResourceName.Order.Compare(entry.Key, next) < 0)
+            .OrderBy(entry => entry.Key, ResourceName.Order)
+            .Take(_limit)
+            .Select(entry => new UnreadableResource(entry.Key, entry.Value));
+        return new Page<T>(next is null ? items : items[.._limit], next) { Unreadable = [.. unreadable] };
+    }
+
+    /// <summary>Records a name that was left out of the items because its data cannot be read. Thread-safe.</summary>
+    internal void AddUnreadable(string name, string error) => _unreadable[name] = error;
+
+    private bool IsWanted(string name) =>
+        ResourceName.IsValid(name) && name.StartsWith(_prefix, StringComparison.Ordinal) && ResourceName.Order.Compare(name, _after) > 0;
+}

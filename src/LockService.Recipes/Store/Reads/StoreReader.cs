@@ -1,0 +1,96 @@
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>
+/// Reads from ZooKeeper with Polly retries and a deadline, and translates failures into <see cref="StoreUnavailableException"/>. Writes go
+/// through <see cref="Recipes.Store.Commit.CommitPipelines"/> instead.
+/// </summary>
+internal sealed class StoreReader(SessionKeeper sessions, RetryPipelines retries, CoordinationOptions options, TimeProvider clock)
+{
+    /// <summary>The deadline of a call that starts now and waits for nothing but ZooKeeper.</summary>
+    internal CancellationTokenSource NewDeadline() => new(options.StoreDeadline, clock);
+
+    /// <summary>Translates a permanent rejection by ZooKeeper, such as an ACL error, into the exception that callers see.</summary>
+    internal static StoreUnavailableException Unavailable(RequestRejectedException rejection) =>
+        new($"ZooKeeper rejected the request: {rejection.Code}.", rejection);
+
+    /// <summary>Reads a znode after a sync, which makes the read linearizable.</summary>
+    internal static Task<NodeData?> GetLatestAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
+        ReadBehindSyncAsync(client, path, static (client, path, token) => client.GetDataAsync(path, token), cancellationToken);
+
+    /// <summary>Reads a znode's stat after a sync.</summary>
+    internal static Task<Stat?> GetLatestStatAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
+        ReadBehindSyncAsync(client, path, static (client, path, token) => client.ExistsAsync(path, token), cancellationToken);
+
+    /// <summary>Reads the names of a znode's children; empty if the znode does not exist.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>
+    internal async Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellationToken) =>
+        // Use a batch, because ZooKeeper keeps the responses to plain getChildren requests in a cache regardless of their size.
+        await ReadAsync(
+            async (client, token) => (await client.ReadAsync(new ReadBatch().GetChildren(path), token)).Children(0),
+            cancellationToken
+        ) ?? [];
+
+    /// <summary>Runs a read on the current session, and retries transient failures until a deadline that starts now.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>
+    internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, CancellationToken cancellationToken) =>
+        ReadAsync(read, Deadline.After(options.StoreDeadline, clock), cancellationToken);
+
+    /// <summary>Runs a read on the current session, and retries transient failures until the given deadline.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>
+    internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, Deadline deadline) =>
+        ReadAsync(read, deadline, CancellationToken.None);
+
+    private async Task<T> ReadAsync<T>(
+        Func<ZooKeeperClient, CancellationToken, Task<T>> read,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        ZooKeeperException? last = null;
+        try
+        {
+            return await retries.Reads.ExecuteAsync(
+                async token =>
+                {
+                    try
+                    {
+                        ZooKeeperClient client = await sessions.ConnectedAsync(token);
+                        return await read(client, token);
+                    }
+                    catch (ZooKeeperException e)
+                    {
+                        last = e;
+                        throw;
+                    }
+                },
+                either.Token
+            );
+        }
+        catch (RequestRejectedException e)
+        {
+            throw Unavailable(e);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new StoreUnavailableException("ZooKeeper could not be reached in time.", last);
+        }
+    }
+
+    private static async Task<T> ReadBehindSyncAsync<T>(
+        ZooKeeperClient client,
+        string path,
+        Func<ZooKeeperClient, string, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken
+    )
+    {
+        Task sync = client.SyncAsync(path, cancellationToken);
+        Task<T> reading = read(client, path, cancellationToken);
+        await Task.WhenAll(sync, reading);
+        return await reading;
+    }
+}

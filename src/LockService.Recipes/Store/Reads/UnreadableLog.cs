@@ -1,0 +1,27 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>
+/// Logs znodes whose data cannot be read. Sweeps and lists find them repeatedly, but each is logged only once. Thread-safe.
+/// </summary>
+internal sealed partial class UnreadableLog(ILoggerFactory logs)
+{
+    /// <summary>Bounds both the memory and the log. Lists still report further znodes.</summary>
+    private const int MaxLogged = 100;
+
+    private readonly ILogger _logger = logs.CreateLogger<UnreadableLog>();
+    private readonly ConcurrentDictionary<string, bool> _logged = new();
+
+    internal void Report(string path, string error)
+    {
+        if (_logged.Count < MaxLogged && _logged.TryAdd(path, true))
+        {
+            LogUnreadable(_logger, path, error);
+        }
+    }
+
+    [LoggerMessage(63, LogLevel.Warning, "The znode {Path} cannot be read: {Error}")]
+    private static partial void LogUnreadable(ILogger logger, string path, string error);
+}

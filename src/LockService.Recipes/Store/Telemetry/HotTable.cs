@@ -1,0 +1,111 @@
+namespace LockService.Recipes.Store.Telemetry;
+
+/// <summary>
+/// Finds the most used among any number of resources in fixed memory, with a set-associative variant of the Space-Saving algorithm
+/// (Metwally et al., 2005). A resource hashes to one small set. If it is not there, it replaces the lowest-ranked entry and inherits its
+/// rank, so heavy hitters stay and an update scans only one set.
+/// </summary>
+internal sealed class HotTable
+{
+    /// <summary>The number of sets, which must be a power of two.</summary>
+    private const int Sets = 64;
+
+    private const int EntriesOfSet = 8;
+
+    private readonly Entry[][] _sets = [.. Enumerable.Range(0, Sets).Select(_ => new Entry[EntriesOfSet])];
+
+    /// <summary>Records usage of a resource. Thread-safe, with one lock per set.</summary>
+    /// <param name="path">The resource.</param>
+    /// <param name="hash">The hash of the path.</param>
+    /// <param name="usage">The usage to add.</param>
+    /// <param name="weight">The amount to add to the rank. With 0, only an existing entry is updated.</param>
+    internal void Add(string path, int hash, in HotUsage usage, long weight)
+    {
+        Entry[] set = _sets[hash & (Sets - 1)];
+        lock (set)
+        {
+            int least = 0;
+            for (int i = 0; i < set.Length; i++)
+            {
+                if (set[i].Hash == hash && set[i].Path == path)
+                {
+                    set[i].Rank += weight;
+                    set[i].Usage += usage;
+                    return;
+                }
+
+                if (set[i].Rank < set[least].Rank)
+                {
+                    least = i;
+                }
+            }
+
+            if (weight > 0)
+            {
+                set[least] = new Entry
+                {
+                    Path = path,
+                    Hash = hash,
+                    Rank = set[least].Rank + weight,
+                    Usage = usage,
+                };
+            }
+        }
+    }
+
+    /// <summary>
+    /// Merges this table into the results of other tables for the same minute. It keeps the maximum, because each table may have missed
+    /// some usage.
+    /// </summary>
+    internal void AddTo(Dictionary<string, HotUsage> known)
+    {
+        foreach (Entry[] set in _sets)
+        {
+            lock (set)
+            {
+                foreach (Entry entry in set)
+                {
+                    if (entry.Path is { } path)
+                    {
+                        known[path] = HotUsage.Max(known.GetValueOrDefault(path), entry.Usage);
+                    }
+                }
+            }
+        }
+    }
+
+    private struct Entry
+    {
+        /// <summary>Null for an unused entry.</summary>
+        internal string? Path { get; init; }
+
+        internal int Hash { get; init; }
+
+        /// <summary>The sum of the weights, including the rank inherited from the evicted entry. It never underestimates.</summary>
+        internal long Rank { get; set; }
+
+        /// <summary>The usage since the resource entered the table.</summary>
+        internal HotUsage Usage { get; set; }
+    }
+}
+
+/// <summary>The usage of a resource.</summary>
+/// <param name="Grants">The number of leases granted.</param>
+/// <param name="Rejections">The number of requests that were rejected because the resource was held.</param>
+/// <param name="Waits">The number of requests that waited in the queue, regardless of their outcome.</param>
+/// <param name="Waited">The total time that requests waited.</param>
+/// <param name="Held">The total duration of the leases that have ended.</param>
+internal readonly record struct HotUsage(long Grants, long Rejections, long Waits, TimeSpan Waited, TimeSpan Held)
+{
+    public static HotUsage operator +(in HotUsage a, in HotUsage b) =>
+        new(a.Grants + b.Grants, a.Rejections + b.Rejections, a.Waits + b.Waits, a.Waited + b.Waited, a.Held + b.Held);
+
+    internal static HotUsage Max(in HotUsage a, in HotUsage b) =>
+        new(
+            Math.Max(a.Grants, b.Grants),
+            Math.Max(a.Rejections, b.Rejections),
+            Math.Max(a.Waits, b.Waits),
+            a.Waited > b.Waited ? a.Waited : b.Waited,
+            a.Held > b.Held ? a.Held : b.Held
+        );
+}

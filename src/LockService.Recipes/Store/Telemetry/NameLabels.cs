@@ -1,0 +1,23 @@
+namespace LockService.Recipes.Store.Telemetry;
+
+/// <summary>
+/// The allowed values of the metric tag <c>name</c> for one kind of resource. They come from <see cref="CoordinationOptions.MetricNames"/>,
+/// so clients cannot create new series.
+/// </summary>
+internal sealed class NameLabels(CoordinationOptions options, string kind)
+{
+    internal const string Tag = "name";
+
+    /// <summary>The configured names, and prefixes that end in <c>*</c>.</summary>
+    internal string[] All { get; } =
+    [
+        .. options
+            .MetricNames.Where(one => one.StartsWith($"{kind}/", StringComparison.Ordinal))
+            .Select(one => one[(kind.Length + 1)..])
+            .Distinct(),
+    ];
+
+    /// <returns>The first entry that matches the name; null if none does.</returns>
+    internal string? Find(string name) =>
+        Array.Find(All, one => one[^1] == '*' ? name.AsSpan().StartsWith(one.AsSpan(0, one.Length - 1)) : name == one);
+}

@@ -1,0 +1,31 @@
+namespace LockService.Recipes.Store;
+
+/// <summary>Limits the number of waiting requests. Thread-safe.</summary>
+internal sealed class WaiterLimit(int limit)
+{
+    private int _taken;
+
+    /// <summary>The number of slots in use.</summary>
+    internal int Count => Volatile.Read(ref _taken);
+
+    /// <summary>Reserves slots. Dispose the result to release them.</summary>
+    /// <exception cref="TooManyWaitersException">The limit would be exceeded.</exception>
+    internal Reservation Reserve(int seats)
+    {
+        if (Interlocked.Add(ref _taken, seats) > limit)
+        {
+            Interlocked.Add(ref _taken, -seats);
+            throw new TooManyWaitersException(limit);
+        }
+
+        return new Reservation(this, seats);
+    }
+
+    /// <summary>The slots that one request has reserved.</summary>
+    internal sealed class Reservation(WaiterLimit all, int seats) : IDisposable
+    {
+        private int _left = seats;
+
+        public void Dispose() => Interlocked.Add(ref all._taken, -Interlocked.Exchange(ref _left, 0));
+    }
+}

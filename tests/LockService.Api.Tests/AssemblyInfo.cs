@@ -1,0 +1,4 @@
+using Xunit;
+
+// Many of these tests wait for a timeout or a lease, so more of them run at a time than there are cores.
+[assembly: CollectionBehavior(MaxParallelThreads = 6)]

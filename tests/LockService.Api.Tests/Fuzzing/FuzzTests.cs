@@ -1,0 +1,83 @@
+using LockService.Testing;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace LockService.Api.Tests.Fuzzing;
+
+/// <summary>Runs <see cref="ApiFuzzer"/> against a service with the embedded store. <c>LOCKSERVICE_SEED</c> selects the seed.</summary>
+public sealed class FuzzTests(ITestOutputHelper output)
+{
+    private static IEnumerable<string> AllOperations => ApiDocument.Committed.Operations.Select(operation => operation.Id);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Long_run_succeeds_with_every_operation_and_gets_only_documented_responses()
+    {
+        ApiFuzzer fuzzer = await RunAsync(Seeds.Draw(output.WriteLine), requests: 100_000);
+
+        Assert.Empty(AllOperations.Except(Succeeded(fuzzer)));
+    }
+
+    [Theory]
+    [InlineData(200, "application/json", """{"resource":"a","highest":1}""", null)]
+    [InlineData(503, "application/problem+json", "{}", "server error")]
+    [InlineData(504, "application/problem+json", "{}", "server error")]
+    [InlineData(201, "application/json", """{"resource":"a","highest":1}""", "undocumented status")]
+    [InlineData(200, "text/plain", """{"resource":"a","highest":1}""", "undocumented media type")]
+    [InlineData(200, "application/json", "{", "invalid JSON")]
+    [InlineData(200, "application/json", """{"resource":"a"}""", "body does not match")]
+    [InlineData(200, "application/json", """{"resource":"a","highest":"1"}""", "body does not match")]
+    [InlineData(200, "application/json", """{"resource":"a","highest":1,"more":1}""", "body does not match")]
+    [InlineData(
+        404,
+        "application/problem+json",
+        """{"type":"t","title":"t","status":404,"detail":"d","code":"not-found","traceId":"t"}""",
+        null
+    )]
+    [InlineData(
+        404,
+        "application/problem+json",
+        """{"type":"t","title":"t","status":404,"detail":"d","code":"other","traceId":"t"}""",
+        "body does not match"
+    )]
+    public void Checker_accepts_only_documented_responses(int status, string mediaType, string body, string? expected)
+    {
+        ApiOperation getFence = ApiDocument.Committed.Operations.Single(operation => operation.Id == "getFence");
+
+        string? error = new ResponseChecker(ApiDocument.Committed).FindError(getFence, status, mediaType, body);
+
+        Assert.Equal(expected, expected is null ? error : error?[..expected.Length]);
+    }
+
+    private static IEnumerable<string> Succeeded(ApiFuzzer fuzzer) =>
+        fuzzer
+            .Statuses.Where(operation => operation.Value.Keys.Any(status => status is >= 200 and < 300))
+            .Select(operation => operation.Key);
+
+    private async Task<ApiFuzzer> RunAsync(int seed, int requests)
+    {
+        await using InProcessService service = await InProcessService.StartAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { BaseAddress = service.Address };
+        var fuzzer = new ApiFuzzer(ApiDocument.Committed, http);
+
+        await fuzzer.RunAsync(seed, requests);
+
+        foreach ((string operation, SortedDictionary<int, int> statuses) in fuzzer.Statuses)
+        {
+            output.WriteLine($"{operation}: {string.Join(", ", statuses.Select(status => $"{status.Value} x {status.Key}"))}");
+        }
+
+        foreach (
+            string line in service.Log.Split('\n').Where(line => line.Contains("\"LogLevel\":\"Error\"", StringComparison.Ordinal)).Take(20)
+        )
+        {
+            output.WriteLine(line);
+        }
+
+        Assert.True(
+            fuzzer.Findings.Count == 0,
+            string.Join("\n\n", fuzzer.Findings.Select(finding => $"FINDING {finding.Key}\n{finding.Value}"))
+        );
+        return fuzzer;
+    }
+}

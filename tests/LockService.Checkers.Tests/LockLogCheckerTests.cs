@@ -1,0 +1,130 @@
+using LockService.Testing.Histories;
+using Xunit;
+using static LockService.Checkers.Tests.Written;
+
+namespace LockService.Checkers.Tests;
+
+public sealed class LockLogCheckerTests
+{
+    private const string Parent = "/lockservice/locks";
+    private const string Lock = $"{Parent}/l";
+
+    [Fact]
+    public void Grant_handover_and_recreation_of_a_lock_are_accepted() =>
+        Accepted(
+            new(1, [Queue("a"), Begin("a")]),
+            new(2, [Queue("a:1", "b", "c")]),
+            new(3, [Queue("b", "c"), End("a"), Begin("b")]),
+            new(4, [Queue("c"), End("b"), Begin("c")]),
+            new(5, [End("c"), End()]),
+            new(6, [Queue("d"), Begin("d")])
+        );
+
+    [Fact]
+    public void Conflicting_holders_are_reported()
+    {
+        Rejected(new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a:1 b"), Begin("b")]));
+        Rejected(new(1, [Queue("a+"), Begin("a")]), new(2, [Queue("a+:1 b"), Begin("b")]));
+        Rejected(new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a:1 b+"), Begin("b")]));
+    }
+
+    [Fact]
+    public void Shared_holders_are_accepted() => Accepted(new(1, [Queue("a+"), Begin("a")]), new(2, [Queue("a+:1 b+"), Begin("b")]));
+
+    [Fact]
+    public void Grant_during_a_lock_delay_is_reported()
+    {
+        LoggedTransaction ended = new(2, [Queue("a!"), End("a"), Begin("a!")]);
+        Accepted(new(1, [Queue("a"), Begin("a")]), ended, new(3, [Queue("b"), End("a!"), Begin("b")]));
+        Rejected(new(1, [Queue("a"), Begin("a")]), ended, new(3, [Queue("a!:2 b"), Begin("b")]));
+    }
+
+    [Fact]
+    public void Overtaking_a_waiter_is_reported()
+    {
+        LoggedTransaction[] before = [new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a:1", "b", "c")])];
+        Rejected([.. before, new(3, [Queue("c", "b"), End("a"), Begin("c")])]);
+        Rejected([.. before, new(3, [Queue("a:1", "b")]), new(4, [Queue("d", "b"), End("a"), Begin("d")])]);
+        // A paused waiter may be overtaken.
+        Accepted([.. before, new(3, [Queue("c", "b?"), End("a"), Begin("c")])]);
+    }
+
+    [Fact]
+    public void Retried_waiter_keeps_its_first_position() =>
+        Accepted(
+            new(1, [Queue("a"), Begin("a")]),
+            new(2, [Queue("a:1", "b1", "c", "b2")]),
+            new(3, [Queue("b2", "c"), End("a"), Begin("b2")])
+        );
+
+    [Fact]
+    public void Shared_request_may_overtake_only_a_shared_waiter_blocked_on_other_locks()
+    {
+        Accepted(new(1, [Queue("", "a+*")]), new(2, [Queue("b+", "a+*"), Begin("b")]));
+        Rejected(new(1, [Queue("", "a+")]), new(2, [Queue("b+", "a+"), Begin("b")]));
+        Rejected(new(1, [Queue("", "a*")]), new(2, [Queue("b+", "a*"), Begin("b")]));
+    }
+
+    [Fact]
+    public void Mismatch_between_holders_and_lease_znodes_is_reported()
+    {
+        Rejected(new LoggedTransaction(1, [Queue("a")]));
+        Rejected(new(1, [Queue("a"), Begin("a")]), new(2, [Queue("", "b")]));
+        Rejected(new(1, [Queue("a"), Begin("a")]), new(2, [End("a")]));
+    }
+
+    [Fact]
+    public void Token_that_differs_from_the_zxid_of_the_grant_is_reported() =>
+        Rejected(new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a", "b")]));
+
+    [Fact]
+    public void Grant_without_a_matching_transaction_is_reported()
+    {
+        LoggedTransaction[] log = [new(7, [Queue("a"), Begin("a")])];
+        Assert.Empty(LockLogChecker.Check(log, Parent, History(Grant("a", 0, 10, 7))).Violations);
+        Assert.Single(LockLogChecker.Check(log, Parent, History(Grant("a", 0, 10, 8))).Violations);
+        Assert.Single(LockLogChecker.Check(log, Parent, History(Grant("a", 0, 10, 7) with { Lock = "m" })).Violations);
+    }
+
+    /// <summary>Builds a write to the lock's znode from a compact notation.</summary>
+    /// <param name="holders">
+    /// The holders, separated by spaces. Each is an owner letter, then <c>+</c> if shared or <c>!</c> for a lock delay, then <c>:token</c>
+    /// if it was granted earlier.
+    /// </param>
+    /// <param name="waiters">
+    /// The waiters. Each is an owner letter, then <c>+</c> if shared, <c>?</c> if paused, or <c>*</c> if it is first here but waits for
+    /// other locks.
+    /// </param>
+    private static LoggedChange Queue(string holders, params string[] waiters) =>
+        new(
+            Lock,
+            $$"""
+            {"holders":[{{string.Join(',', holders.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Holder))}}],
+             "waiters":[{{string.Join(
+                ',',
+                waiters.Select(one =>
+                    $$"""{"node":"{{one.TrimEnd('+', '?', '*')}}","lease":{"owner":"{{one[0]}}","mode":{{Flag(one, '+')}}},"isPaused":{{Is(one, '?')}},"isCalled":{{Is(one, '*')}}}"""
+                )
+            )}}]}
+            """
+        );
+
+    private static string Holder(string one) =>
+        one.Split(':') is var parts
+            ? $$"""{"node":"{{parts[0].TrimEnd('+')}}","owner":"{{one[0]}}","mode":{{Flag(one, '+')}},"isDelay":{{Is(one, '!')}},"token":{{parts.ElementAtOrDefault(1) ?? "0"}}}"""
+            : "";
+
+    private static int Flag(string text, char mark) => text.Contains(mark, StringComparison.Ordinal) ? 1 : 0;
+
+    private static string Is(string text, char mark) => text.Contains(mark, StringComparison.Ordinal) ? "true" : "false";
+
+    private static LoggedChange Begin(string lease) => new($"{Lock}/{lease}", "{}");
+
+    private static LoggedChange End(string lease) => new($"{Lock}/{lease}", Data: null);
+
+    private static LoggedChange End() => new(Lock, Data: null);
+
+    private static void Accepted(params LoggedTransaction[] log) => Assert.Empty(LockLogChecker.Check(log, Parent, History()).Violations);
+
+    private static void Rejected(params LoggedTransaction[] log) => Assert.Single(LockLogChecker.Check(log, Parent, History()).Violations);
+}

@@ -1,0 +1,139 @@
+using System.Net;
+using System.Net.WebSockets;
+using System.Text.Json;
+using LockService.Client.Calls;
+using LockService.Contracts;
+using LockService.Contracts.Counters;
+using LockService.Contracts.Transactions;
+using LockService.Testing;
+using Xunit;
+using static LockService.Client.Tests.FakeService;
+
+namespace LockService.Client.Tests.Calls;
+
+/// <summary>URLs, proxies, timeouts, exact numbers and secrets. Slow transfers are covered by <c>clients/conformance</c>.</summary>
+public sealed class TransportTests : IDisposable
+{
+    private readonly FakeService _service = new();
+
+    public void Dispose() => _service.Dispose();
+
+    [Theory]
+    [InlineData("http://service/shard-a")]
+    [InlineData("http://service/shard-a/")]
+    public async Task Base_path_is_kept_for_requests_event_streams_and_the_WebSocket(string url)
+    {
+        await using LockServiceClient client = _service.NewClient(url);
+        _service.Next = (_, _) => Task.FromResult(Error(HttpStatusCode.Forbidden, "denied"));
+
+        await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.IncrementAsync("a/b", CancellationToken.None));
+        await Assert.ThrowsAsync<LockServiceException>(async () => await client.Locks.WatchAsync("a").FirstAsync());
+        using var http = new HttpClient(_service, disposeHandler: false);
+        await Assert.ThrowsAsync<WebSocketException>(() => ServiceSocket.OpenAsync(http, new Uri(url), TimeProvider.System, default));
+
+        Assert.Equal(
+            ["/shard-a/v1/counters/a%2Fb/increment", "/shard-a/v1/locks/a/events", "/shard-a/v1/socket"],
+            _service.Addresses.Select(address => address.AbsolutePath)
+        );
+    }
+
+    [Theory]
+    [InlineData("http://127.0.0.1:8080", true)]
+    [InlineData("http://127.8.9.1", true)]
+    [InlineData("https://LOCALHOST.", true)]
+    [InlineData("ws://locks.localhost", true)]
+    [InlineData("http://[::1]:8080", true)]
+    [InlineData("http://[::ffff:127.0.0.2]", true)]
+    [InlineData("http://0.0.0.0:8080", true)]
+    [InlineData("http://localhost.example.com", false)]
+    [InlineData("http://10.0.0.1", false)]
+    public void Proxy_is_bypassed_only_for_loopback(string url, bool isBypassed)
+    {
+        var proxy = new LoopbackBypassProxy(new ProxyForEverything());
+
+        Assert.Equal(isBypassed, proxy.GetProxy(new Uri(url)) is null);
+    }
+
+    [Theory]
+    [InlineData(false, LockServiceException.Unreachable)]
+    [InlineData(true, ErrorCodes.OutcomeUnknown)]
+    public async Task Timeout_is_an_unknown_outcome_only_if_the_request_was_sent(bool isSent, string code)
+    {
+        await using LockServiceClient client = _service.NewClient();
+        _service.Next = async (request, cancellationToken) =>
+        {
+            if (isSent)
+            {
+                await request.Content!.CopyToAsync(Stream.Null, cancellationToken);
+            }
+
+            return await HangAsync(cancellationToken);
+        };
+
+        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.IncrementAsync("count"));
+
+        Assert.Equal(code, failure.Code);
+    }
+
+    [Fact]
+    public async Task Counter_values_beyond_53_bits_are_exact()
+    {
+        await using LockServiceClient client = _service.NewClient();
+        _service.Next = async (request, cancellationToken) =>
+        {
+            long by = JsonSerializer
+                .Deserialize(await request.Content!.ReadAsStringAsync(cancellationToken), ContractJson.Of<IncrementRequest>())!
+                .By;
+            return new HttpResponseMessage { Content = new StringContent($$"""{"value":{{by + 1}}}""") };
+        };
+
+        Assert.Equal(1_800_000_000_000_000_002, (await client.Counters.IncrementAsync("large", 1_800_000_000_000_000_001)).Value);
+    }
+
+    [Fact]
+    public async Task Secrets_do_not_appear_in_strings_JSON_errors_or_logs()
+    {
+        var logger = new RecordingLogger<LockServiceClient>();
+        await using LockServiceClient client = _service.NewClient("http://user:secret@service", logger);
+        _service.Next = (_, _) => throw new HttpRequestException(HttpRequestError.ConnectionError);
+        var options = new LockServiceOptions { Url = new Uri("http://user:secret@service"), Key = "secret" };
+        var message = new QueueMessage<int>("id", 1) { LeaseId = "secret" };
+
+        object[] printed =
+        [
+            options,
+            message,
+            JsonSerializer.Serialize(message),
+            new PutConfigOperation { LeaseId = "secret" },
+            Assert.Throws<ArgumentException>(() => new LockServiceClient(options with { Key = "secret\n" })),
+            await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.GetAsync("a")),
+            Assert.Single(logger.Lines).Text,
+        ];
+
+        Assert.All(printed, value => Assert.DoesNotContain("secret", value.ToString(), StringComparison.Ordinal));
+        Assert.DoesNotContain("LeaseId", JsonSerializer.Serialize(new LockHandle("report", 7)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Missing_or_misplaced_arguments_fail_before_anything_is_sent()
+    {
+        await using LockServiceClient client = _service.NewClient();
+
+        await Assert.ThrowsAsync<ArgumentNullException>(() => client.Locks.AcquireAsync(null!));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => client.Locks.WithLockAsync("a", null!));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => client.Elections.RunWhileLeaderAsync("a", null!));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => client.Queues.ConsumeAsync("a", null!));
+        await Assert.ThrowsAsync<ArgumentException>(() => client.Queues.EnqueueAsync("a", new[] { new Contracts.Queues.NewMessage() }));
+
+        Assert.Empty(_service.Addresses);
+    }
+
+    private sealed class ProxyForEverything : IWebProxy
+    {
+        public ICredentials? Credentials { get; set; }
+
+        public Uri GetProxy(Uri destination) => new("http://proxy");
+
+        public bool IsBypassed(Uri host) => false;
+    }
+}

@@ -1,0 +1,66 @@
+using LockService.Contracts;
+using LockService.Contracts.Queues;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Client.Tests.Commands;
+
+/// <summary><c>lockctl queue consume</c>, and JSON listings.</summary>
+[Collection(SharedService.Name)]
+[Trait("Category", "Integration")]
+public sealed class ConsumeCommandTests(ServiceFixture service)
+{
+    [Fact]
+    public async Task A_command_runs_for_each_message_until_it_succeeds()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await client.Queues.EnqueueAllAsync(
+            "letters",
+            [new NewMessage { Body = new("\"a\""u8.ToArray()) }, new NewMessage { Body = new("\"b\""u8.ToArray()) }]
+        );
+
+        await using Lockctl worker = Lockctl.Start(
+            service.Address,
+            "queue",
+            "consume",
+            "letters",
+            "--concurrency",
+            "2",
+            "--",
+            "sh",
+            "-c",
+            "read body; echo $body $LOCKSERVICE_DELIVERY; [ $body = '\"a\"' ] || [ $LOCKSERVICE_DELIVERY = 2 ]"
+        );
+        await Eventually.TrueAsync("the queue is empty", async () =>
+            await client.Queues.GetAsync("letters") is { Ready: 0, Delayed: 0, Leased: 0 }
+        );
+        await worker.SignalAsync("TERM");
+
+        Assert.Equal(143, await worker.EndAsync());
+        Assert.Equal(["\"a\" 1", "\"b\" 1", "\"b\" 2"], (await worker.Output).TrimEnd().Split('\n').Order());
+    }
+
+    [Fact]
+    public async Task Every_resource_can_be_listed_and_read_as_JSON()
+    {
+        await using LockServiceClient client = service.NewClient();
+        await using LockHandle? held = await client.Locks.TryAcquireAsync("seen:x");
+        await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync("seen:x", new PermitOptions { Limit = 1 });
+        await using LeadershipHandle? lead = await client.Elections.TryCampaignAsync("seen:x", new CampaignOptions { Candidate = "me" });
+        await using MemberHandle member = await client.Groups.JoinAsync("seen:x", "me");
+        await client.Queues.EnqueueAsync("seen:x", new JsonText("1"u8.ToArray()));
+        await client.Counters.IncrementAsync("seen:x");
+        await client.Configuration.TryPutAsync("seen:x", "1"u8.ToArray());
+
+        foreach (string kind in (string[])["lock", "semaphore", "election", "group", "queue", "counter"])
+        {
+            (int listed, string list, _) = await Lockctl.RunAsync(service.Address, kind, "list", "--prefix", "seen:", "--json");
+            (int found, string one, _) = await Lockctl.RunAsync(service.Address, kind, "get", "seen:x", "--json");
+            Assert.Equal((0, 0), (listed, found));
+            Assert.Contains("seen:x", Assert.Single(list.Split('\n')), StringComparison.Ordinal);
+            Assert.Contains("seen:x", one, StringComparison.Ordinal);
+        }
+
+        Assert.Contains("seen:x", (await Lockctl.RunAsync(service.Address, "config", "list", "--json")).Output, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using LockService.Contracts;
+using Microsoft.Extensions.Logging;
+
+namespace LockService.Client.Tests;
+
+/// <summary>An HTTP handler that records requests and responds as the test decides.</summary>
+internal sealed class FakeService : HttpMessageHandler
+{
+    internal Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage>> Next { get; set; } = null!;
+
+    internal ConcurrentQueue<Uri> Addresses { get; } = new();
+
+    internal static HttpResponseMessage Ok<T>(T body) => new() { Content = JsonContent.Create(body, ContractJson.Of<T>()) };
+
+    internal static HttpResponseMessage Error(HttpStatusCode status, string code, long? retryAfterMs = null)
+    {
+        var problem = new Problem
+        {
+            Status = (int)status,
+            Code = code,
+            RetryAfterMs = retryAfterMs,
+        };
+        return new(status)
+        {
+            Content = JsonContent.Create(problem, ContractJson.Of<Problem>(), new MediaTypeHeaderValue("application/problem+json")),
+        };
+    }
+
+    internal static async Task<HttpResponseMessage> HangAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
+        throw new InvalidOperationException();
+    }
+
+    /// <summary>Creates a client with the shortest retry timeout, 1 s.</summary>
+    internal LockServiceClient NewClient(string url = "http://service", ILogger<LockServiceClient>? logger = null) =>
+        new(
+            new LockServiceOptions
+            {
+                Url = new Uri(url),
+                Handler = this,
+                RetryTimeout = TimeSpan.FromSeconds(1),
+                SharesConnection = false,
+            },
+            logger
+        );
+
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        Addresses.Enqueue(request.RequestUri!);
+        return Next(request, cancellationToken);
+    }
+}

@@ -1,0 +1,88 @@
+using System.Net;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Client.Tests;
+
+/// <summary>A service process with the embedded store, behind a proxy that injects network faults. Its address survives restarts.</summary>
+public sealed class ServiceFixture : IAsyncLifetime
+{
+    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("lockservice-client-");
+    private ServiceProcess _process = null!;
+
+    /// <summary>The proxy's address, which clients connect to.</summary>
+    internal Uri Address => new($"http://127.0.0.1:{Link.Port}");
+
+    internal Link Link { get; private set; } = null!;
+
+    internal ServiceProcess Process => _process;
+
+    public async Task InitializeAsync()
+    {
+        _process = await StartAsync();
+        Link = new Link(_process.Address.Port);
+    }
+
+    /// <summary>Stops the service and starts it again on the same data.</summary>
+    /// <param name="gracefully">Whether to send SIGTERM instead of killing it.</param>
+    internal async Task RestartAsync(bool gracefully = false)
+    {
+        if (gracefully)
+        {
+            await _process.TerminateAsync();
+            Assert.Equal(0, await Eventually.CompletesAsync("the service shuts down", _process.Exited));
+        }
+        else
+        {
+            await _process.KillAsync();
+        }
+
+        await _process.DisposeAsync();
+        _process = await StartAsync();
+        Link.Retarget(_process.Address.Port);
+    }
+
+    /// <summary>Breaks all connections to <see cref="Address"/> and rejects new ones for the given time.</summary>
+    internal async Task SimulateOutageAsync(TimeSpan duration)
+    {
+        Link.Refuse();
+        Link.Cut();
+        await Task.Delay(duration, TimeProvider.System);
+        Link.Admit();
+    }
+
+    internal LockServiceClient NewClient(HttpMessageHandler? handler = null) =>
+        new(new LockServiceOptions { Url = Address, Handler = handler });
+
+    public async Task DisposeAsync()
+    {
+        Link.Dispose();
+        await _process.DisposeAsync();
+        _data.Delete(recursive: true);
+    }
+
+    private async Task<ServiceProcess> StartAsync()
+    {
+        ServiceProcess process = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={_data.FullName}/data"
+        );
+        await process.ReadyAsync();
+        await Eventually.TrueAsync("a write succeeds", async () =>
+        {
+            using HttpResponseMessage response = await process.Http.PostAsync(
+                new Uri("/v1/counters/first/increment", UriKind.Relative),
+                null
+            );
+            return response.StatusCode == HttpStatusCode.OK;
+        });
+        return process;
+    }
+}
+
+[CollectionDefinition(Name)]
+public sealed class SharedService : ICollectionFixture<ServiceFixture>
+{
+    public const string Name = "service";
+}

@@ -1,0 +1,180 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using LockService.Contracts;
+using LockService.Contracts.Queues;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Client.Tests.Workers;
+
+/// <summary>When a consumer acknowledges a message, and when it returns it.</summary>
+[Collection(SharedService.Name)]
+public sealed class ConsumerTests(ServiceFixture service) : IAsyncLifetime
+{
+    private readonly string _queue = $"consumed-{Guid.NewGuid():n}";
+    private readonly CancellationTokenSource _stop = new();
+    private readonly LockServiceClient _client = service.NewClient();
+
+    public Task InitializeAsync() => _client.Queues.SetAsync(_queue, new SetQueueRequest { BackoffMs = 300_000 });
+
+    public async Task DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _stop.Dispose();
+        await _client.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Typed_body_is_camel_case_JSON_and_a_malformed_body_is_returned_without_running_the_handler()
+    {
+        var seen = new ConcurrentQueue<Order>();
+        await _client.Queues.EnqueueAsync(_queue, "not an order");
+        await _client.Queues.EnqueueAsync(_queue, new Order(7), new EnqueueOptions { Priority = 9 });
+        Assert.Equal("""{"orderId":7}""", (await _client.Queues.Messages.ListAsync(_queue).FirstAsync()).Body.ToString());
+
+        Task consuming = _client.Queues.ConsumeAsync<Order>(
+            _queue,
+            (message, _) => Task.Run(() => seen.Enqueue(message.Body), CancellationToken.None),
+            null,
+            _stop.Token
+        );
+
+        await StopWhenAsync(consuming, queue => queue is { Ready: 0, Leased: 0, Delayed: 1 });
+        Assert.Equal([new Order(7)], seen);
+    }
+
+    [Fact]
+    public async Task Serializer_options_are_applied_to_bodies()
+    {
+        var json = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, SerializerOptions = json });
+
+        await client.Queues.EnqueueAsync(_queue, new Order(7));
+
+        Assert.Equal("""{"order_id":7}""", (await client.Queues.Messages.ListAsync(_queue).SingleAsync()).Body.ToString());
+    }
+
+    [Fact]
+    public async Task Failed_message_gets_no_delay_from_the_client_so_the_queues_backoff_applies()
+    {
+        using var requests = new Interceptor();
+        await using LockServiceClient client = service.NewClient(requests);
+        await client.Queues.EnqueueAsync(_queue, 1);
+
+        Task consuming = client.Queues.ConsumeAsync(_queue, (_, _) => throw new InvalidOperationException(), null, _stop.Token);
+
+        await StopWhenAsync(consuming, queue => queue.Delayed == 1);
+        Assert.DoesNotContain("delayMs", Assert.Single(requests.Nacks), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Handler_that_returns_a_wrapped_task_is_awaited_to_its_end()
+    {
+        await _client.Queues.EnqueueAsync(_queue, 1);
+
+        Task consuming = _client.Queues.ConsumeAsync(
+            _queue,
+            (_, _) => Task.FromResult(Task.FromException(new InvalidOperationException())),
+            null,
+            _stop.Token
+        );
+
+        await StopWhenAsync(consuming, queue => queue.Delayed == 1);
+    }
+
+    [Fact]
+    public async Task Handler_that_returns_early_because_its_lease_was_lost_does_not_acknowledge()
+    {
+        using var requests = new Interceptor { RejectsExtensions = true };
+        await using LockServiceClient client = service.NewClient(requests);
+        await client.Queues.EnqueueAsync(_queue, 1);
+
+        Task consuming = client.Queues.ConsumeAsync(
+            _queue,
+            async (_, lost) =>
+                await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, lost)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing),
+            new ConsumerOptions { Lease = TimeSpan.FromSeconds(6) },
+            _stop.Token
+        );
+
+        await StopWhenAsync(consuming, queue => queue.Delayed == 1);
+    }
+
+    [Fact]
+    public async Task Handler_that_blocks_does_not_delay_the_rest_of_its_batch()
+    {
+        using var bothRunning = new Barrier(2);
+        await _client.Queues.EnqueueAsync(_queue, 1);
+        await _client.Queues.EnqueueAsync(_queue, 2);
+
+        Task consuming = _client.Queues.ConsumeAsync(
+            _queue,
+            (_, _) =>
+            {
+                bothRunning.SignalAndWait(_stop.Token);
+                return Task.CompletedTask;
+            },
+            new ConsumerOptions { Concurrency = 2 },
+            _stop.Token
+        );
+
+        await StopWhenAsync(consuming, queue => queue is { Ready: 0, Leased: 0, Delayed: 0 });
+    }
+
+    [Fact]
+    public async Task Message_leased_just_as_the_consumer_is_cancelled_is_processed_and_not_left_invisible()
+    {
+        using var requests = new Interceptor { CancelOnDelivery = _stop };
+        await using LockServiceClient client = service.NewClient(requests);
+        await client.Queues.EnqueueAsync(_queue, 1);
+
+        await client.Queues.ConsumeAsync(_queue, (_, _) => Task.CompletedTask, null, _stop.Token);
+
+        Assert.True(await client.Queues.GetAsync(_queue) is { Ready: 0, Leased: 0, Delayed: 0 });
+    }
+
+    private async Task StopWhenAsync(Task consuming, Func<QueueReply, bool> condition)
+    {
+        await Eventually.TrueAsync("the queue reaches the expected state", async () => condition((await _client.Queues.GetAsync(_queue))!));
+        await _stop.CancelAsync();
+        await Eventually.CompletesAsync("the consumer stops", consuming);
+    }
+
+    private sealed record Order(int OrderId);
+
+    private sealed class Interceptor() : DelegatingHandler(new SocketsHttpHandler())
+    {
+        internal ConcurrentQueue<string> Nacks { get; } = new();
+
+        /// <summary>Reports every lease as lost, although the service would still accept an ack.</summary>
+        internal bool RejectsExtensions { get; init; }
+
+        /// <summary>Cancelled after the service has leased a message, but before the client sees the response.</summary>
+        internal CancellationTokenSource? CancelOnDelivery { get; init; }
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            string action = request.RequestUri!.Segments[^1];
+            if (action == "extend" && RejectsExtensions)
+            {
+                return FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost);
+            }
+
+            if (action == "nack")
+            {
+                Nacks.Enqueue(await request.Content!.ReadAsStringAsync(cancellationToken));
+            }
+
+            HttpResponseMessage response = await base.SendAsync(request, cancellationToken);
+            if (action == "dequeue" && CancelOnDelivery is { IsCancellationRequested: false })
+            {
+                await CancelOnDelivery.CancelAsync();
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+
+            return response;
+        }
+    }
+}

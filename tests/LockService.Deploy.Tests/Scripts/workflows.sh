@@ -1,0 +1,2 @@
+cd "$REPOSITORY" || exit
+actionlint .github/workflows/*.yml

@@ -1,0 +1,96 @@
+using System.IO.Compression;
+using System.Text.RegularExpressions;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Interop.Tests;
+
+/// <summary>Tests the client's NuGet package as an outside project consumes it, from a local package feed.</summary>
+public sealed class DotnetPackageTests : IDisposable
+{
+    private const string Project = """
+        <Project Sdk="Microsoft.NET.Sdk">
+          <PropertyGroup>
+            <OutputType>Exe</OutputType>
+            <TargetFramework>net8.0</TargetFramework>
+            <!-- Self-contained, so that it runs on the .NET 8 runtime even if that is not installed. -->
+            <SelfContained>true</SelfContained>
+            <ImplicitUsings>enable</ImplicitUsings>
+            <RestoreAdditionalProjectSources>packages</RestoreAdditionalProjectSources>
+          </PropertyGroup>
+          <ItemGroup>
+            <PackageReference Include="LockService.Client" Version="*" />
+          </ItemGroup>
+        </Project>
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("lockservice-package-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Readme_example_holds_a_lock_in_a_new_NET_8_project()
+    {
+        // Build for .NET 8 only, and in a separate directory, so that the .NET 10 binaries that other tests are running stay untouched.
+        await Tool.RunAsync(
+            "dotnet",
+            "pack",
+            Repository.File("src/LockService.Client"),
+            "--output",
+            $"{_folder}/packages",
+            "--nologo",
+            "--verbosity",
+            "quiet",
+            "-nodeReuse:false",
+            "-p:TargetFrameworks=net8.0",
+            "-p:RunAnalyzers=false",
+            $"-p:ArtifactsPath={Repository.File("artifacts/package")}"
+        );
+        string readme = await ReadmeInPackageAsync();
+        await File.WriteAllTextAsync($"{_folder}/Program.csproj", Project);
+        await File.WriteAllTextAsync(
+            $"{_folder}/Program.cs",
+            Regex.Match(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Groups[1].Value
+        );
+
+        await RunAsync("dotnet", "build", _folder, "--output", $"{_folder}/out", "--nologo", "--verbosity", "quiet", "-nodeReuse:false");
+        await using ServiceProcess service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={_folder}/data"
+        );
+        await service.ReadyAsync();
+        string printed = await RunAsync(
+            $"LOCKSERVICE_URL={service.Address}",
+            "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
+            $"{_folder}/out/Program"
+        );
+
+        Assert.Matches(@"^Holding the lock with fencing token \d+\.\nInvoice 1\nEnqueued \S+\n$", printed);
+        Assert.False(
+            (await service.Http.GetStringAsync(new Uri("/v1/locks/report", UriKind.Relative))).Contains(
+                "\"held\":true",
+                StringComparison.Ordinal
+            )
+        );
+    }
+
+    private async Task<string> ReadmeInPackageAsync()
+    {
+        using ZipArchive package = ZipFile.OpenRead(Directory.GetFiles($"{_folder}/packages", "*.nupkg").Single());
+        using var readme = new StreamReader(package.GetEntry("README.md")!.Open());
+        return await readme.ReadToEndAsync();
+    }
+
+    /// <summary>
+    /// Runs a command with an empty NuGet cache, because the machine's cache may hold a stale package of the same version. The machine's
+    /// cache is still the fallback for other packages.
+    /// </summary>
+    private Task<string> RunAsync(params string[] command)
+    {
+        string kept = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+        return Tool.RunAsync("env", [$"NUGET_PACKAGES={_folder}/installed", $"NUGET_FALLBACK_PACKAGES={kept}", .. command]);
+    }
+}

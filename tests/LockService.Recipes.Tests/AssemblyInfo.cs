@@ -1,0 +1,3 @@
+using LockService.Testing;
+
+[assembly: ContinueOnThreadPool]

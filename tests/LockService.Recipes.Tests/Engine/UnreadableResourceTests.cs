@@ -1,0 +1,141 @@
+using System.Text;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Schedules;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Sessions;
+using LockService.Recipes.Store.Sweeping;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Engine;
+
+/// <summary>Znodes with data that this version cannot read, as another program or a newer version may leave them.</summary>
+public sealed class UnreadableResourceTests
+{
+    private static readonly ForceReleaseOptions s_force = new() { Caller = "operator" };
+
+    [Theory]
+    [InlineData("counters", "1.5")]
+    [InlineData("fences", "garbage")]
+    [InlineData("config", "garbage")]
+    [InlineData("barriers", "garbage")]
+    [InlineData("locks", "garbage")]
+    [InlineData("semaphores", "garbage")]
+    [InlineData("elections", "garbage")]
+    [InlineData("schedules", "{}")]
+    [InlineData("rate-limits", "1\nday@Mars/Olympus 1 1 0 5 0 0 0")]
+    [InlineData("rate-limits", "1\nb 1 1 0 5 0 5 0 0 0")]
+    [InlineData("queues", "garbage")]
+    public Task Unreadable_resource_is_listed_with_its_error_logged_and_removable(string kind, string data) =>
+        Scenario.PlayAsync(async site =>
+        {
+            var log = new RecordingLogger<UnreadableResourceTests>();
+            await using var instance = new Coordination(site.Options(), site.Clock, new SingleLoggerFactory(log));
+            string path = await StoreAsync(site, instance, kind, data);
+
+            UnreadableResource listed = Assert.Single(await ListUnreadableAsync(instance, kind));
+
+            Assert.Equal("bad", listed.Name);
+            Assert.Contains("DELETE", listed.Error, StringComparison.Ordinal);
+            Assert.Single(log.Lines, line => line.Level == LogLevel.Warning && line.Text.Contains(path, StringComparison.Ordinal));
+            await RemoveAsync(instance, kind);
+            Assert.Empty(await ListUnreadableAsync(instance, kind));
+        });
+
+    [Fact]
+    public Task Unconditional_set_replaces_unreadable_data_and_a_conditional_one_does_not() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            foreach (string kind in (string[])["counters", "config", "schedules"])
+            {
+                await StoreAsync(site, instance, kind, "garbage");
+            }
+
+            var schedule = new ScheduleSettings("q", new NewMessage("1"u8.ToArray()), new() { Interval = TimeSpan.FromHours(1) }, false);
+
+            await Assert.ThrowsAsync<WrongKindException>(() =>
+                instance.Counters.SetAsync("bad", 1, new StateCondition(Exists: false), null, default)
+            );
+            Assert.NotNull(await instance.Counters.SetAsync("bad", 1, StateCondition.None, null, default));
+            Assert.NotNull(
+                await instance.Configuration.PutAsync(
+                    "bad",
+                    new NewConfig("1"u8.ToArray(), "application/json", "operator", null),
+                    StateCondition.None,
+                    null
+                )
+            );
+            Assert.NotNull((await instance.Schedules.SetAsync("bad", schedule, _ => { }, null, default)).NextAt);
+        });
+
+    [Fact]
+    public Task Sweep_logs_unreadable_data_and_an_unreadable_once_value_is_removable() =>
+        Scenario.PlayAsync(async site =>
+        {
+            var log = new RecordingLogger<UnreadableResourceTests>();
+            await using var instance = new Coordination(site.Options(), site.Clock, new SingleLoggerFactory(log));
+            string path = await StoreAsync(site, instance, "values", "garbage");
+
+            await instance.Get<Sweeps>().RunAsync(default);
+            await instance.Once.RemoveAsync("bad", s_force, default);
+
+            Assert.Single(log.Lines, line => line.Text.Contains(path, StringComparison.Ordinal));
+            Assert.True((await site.Observer.GetDataAsync(path))!.Data.IsEmpty);
+        });
+
+    /// <returns>The path of the unreadable znode.</returns>
+    private static async Task<string> StoreAsync(VirtualSite site, Coordination instance, string kind, string data)
+    {
+        await instance.Get<SessionKeeper>().ConnectedAsync(default);
+        string path = $"/lockservice/{kind}/bad";
+        if (kind == "queues")
+        {
+            await instance.Queues.SetAsync("bad", new QueueSettings(), StateCondition.None, null, default);
+            path = (await new QueueNodes(site.Observer, "bad").TreeAsync())!.Value.Tail;
+        }
+
+        await NodeTree.EnsureAsync(site.Observer, path, default, default);
+        await site.Observer.SetDataAsync(path, Encoding.ASCII.GetBytes(data), -1);
+        if (kind == "locks")
+        {
+            await site.Observer.CreateAsync($"{path}/lease");
+        }
+
+        return path;
+    }
+
+    private static async Task<IReadOnlyList<UnreadableResource>> ListUnreadableAsync(Coordination instance, string kind) =>
+        kind switch
+        {
+            "counters" => (await instance.Counters.ListAsync("", "", 10, default)).Unreadable,
+            "fences" => (await instance.Fences.ListAsync("", "", 10, default)).Unreadable,
+            "config" => (await instance.Configuration.ListAsync("", "", 10, withBodies: false, default)).Unreadable,
+            "barriers" => (await instance.Barriers.ListAsync("", "", 10, default)).Unreadable,
+            "locks" => (await instance.Locks.ListAsync("", "", 10, default)).Unreadable,
+            "semaphores" => (await instance.Semaphores.ListAsync("", "", 10, default)).Unreadable,
+            "elections" => (await instance.Elections.ListAsync("", "", 10, default)).Unreadable,
+            "schedules" => (await instance.Schedules.ListAsync("", "", 10, default)).Unreadable,
+            "rate-limits" => (await instance.RateLimits.ListAsync("", "", 10, default)).Unreadable,
+            _ => (await instance.Queues.ListAsync("", "", 10, default)).Unreadable,
+        };
+
+    private static Task RemoveAsync(Coordination instance, string kind) =>
+        kind switch
+        {
+            "counters" => instance.Counters.RemoveAsync("bad", StateCondition.None, null, default),
+            "fences" => instance.Fences.RemoveAsync("bad", null, default),
+            "config" => instance.Configuration.RemoveAsync("bad", StateCondition.None, null),
+            "barriers" => instance.Barriers.BreakAsync("bad", null),
+            "locks" => instance.Locks.ForceReleaseAsync("bad", s_force),
+            "semaphores" => instance.Semaphores.RemoveAsync("bad", s_force, StateCondition.None, null),
+            "elections" => instance.Elections.DeposeAsync("bad", s_force),
+            "schedules" => instance.Schedules.RemoveAsync("bad", _ => { }, null),
+            "rate-limits" => instance.RateLimits.RemoveAsync("bad", null, default),
+            _ => instance.Queues.RemoveAsync("bad", StateCondition.None, null, default),
+        };
+}

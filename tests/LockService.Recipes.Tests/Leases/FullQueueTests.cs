@@ -1,0 +1,110 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Tests.Locks;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases;
+
+/// <summary>Requests for a lock whose queue has reached its limit.</summary>
+public sealed class FullQueueTests
+{
+    /// <summary>The number of waiters with <see cref="s_largeMetadata"/> that fill a queue.</summary>
+    private const int Capacity = (LeaseQueue.MaxBytes / 4200) + 1;
+
+    private static readonly Dictionary<string, string> s_largeMetadata = new() { ["note"] = new string('x', 4000) };
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public Task Waiter_1001_is_rejected_at_every_instance_until_a_waiter_leaves() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            static AcquireOptions Small(int number) => Options(number) with { Metadata = new Dictionary<string, string>() };
+            LockGrant held = await Instances.GrantedAsync(first.Locks.AcquireAsync("l", Small(0), default));
+            _ = Enumerable.Range(1, 1000).Select(number => first.Locks.AcquireAsync("l", Small(number), default)).ToList();
+            await site.PassAsync(s_second);
+
+            foreach (Coordination instance in (Coordination[])[first, second])
+            {
+                var rejection = await Assert.ThrowsAsync<TooManyWaitersException>(() =>
+                    instance.Locks.AcquireAsync("l", Small(1001), default)
+                );
+                Assert.Contains("lock 'l'", rejection.Message, StringComparison.Ordinal);
+            }
+
+            Assert.Equal(1000, (await site.Observer.QueueAsync("l")).Waiters.Length);
+            await first.Locks.ReleaseAsync("l", held.LeaseId);
+            _ = second.Locks.AcquireAsync("l", Small(1001), default);
+            await site.PassAsync(s_second);
+            Assert.Equal("1001", (await site.Observer.QueueAsync("l")).Waiters[^1].Lease.Owner);
+        });
+
+    [Fact]
+    public Task Multi_lock_request_is_rejected_and_joins_no_queue_if_one_queue_is_full() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await FillAsync(site, instance, Capacity);
+
+            var rejection = await Assert.ThrowsAsync<TooManyWaitersException>(() =>
+                instance.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "l"), Options(1000), default)
+            );
+
+            Assert.Contains("'l'", rejection.Message, StringComparison.Ordinal);
+            Assert.Empty(await site.Observer.ContendersAsync("a"));
+            Assert.Equal(Capacity, (await site.Observer.QueueAsync("l")).Waiters.Length);
+        });
+
+    [Fact]
+    public Task Request_that_does_not_wait_gets_a_held_result_from_a_full_queue() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await FillAsync(site, instance, Capacity);
+
+            AcquireResult result = await instance.Locks.AcquireAsync("l", Options(1000) with { Wait = TimeSpan.Zero }, default);
+
+            Assert.Equal(Capacity, Assert.IsType<AcquireResult.Held>(result).States[0].QueueLength);
+        });
+
+    [Fact]
+    public Task Retry_enters_a_full_queue_and_keeps_its_position_before_the_disconnect_is_noticed() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            static AcquireOptions Keyed() => Options(1000) with { Key = new KeyedRequest("test", "key", new byte[32]) };
+            LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("l", Options(0), default));
+            using var connection = new CancellationTokenSource();
+            _ = first.Locks.AcquireAsync("l", Keyed(), connection.Token);
+            await site.PassAsync(s_second);
+            _ = Enumerable.Range(1, Capacity - 1).Select(number => second.Locks.AcquireAsync("l", Options(number), default)).ToList();
+            await site.PassAsync(s_second);
+            await Assert.ThrowsAsync<TooManyWaitersException>(() => second.Locks.AcquireAsync("l", Options(999), default));
+
+            Task<AcquireResult> retry = second.Locks.AcquireAsync("l", Keyed(), default);
+            await site.PassAsync(s_second);
+            await connection.CancelAsync();
+            await site.PassAsync(15 * s_second);
+            await second.Locks.ReleaseAsync("l", held.LeaseId);
+            await site.PassAsync(s_second);
+
+            Assert.Equal("1000", Assert.Single((await site.Observer.QueueAsync("l")).Holders).Owner);
+            Assert.IsType<AcquireResult.Granted>(await retry);
+        });
+
+    private static async Task FillAsync(VirtualSite site, Coordination instance, int waiters)
+    {
+        await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", Options(0), default));
+        _ = Enumerable.Range(1, waiters).Select(number => instance.Locks.AcquireAsync("l", Options(number), default)).ToList();
+        await site.PassAsync(s_second);
+    }
+
+    private static AcquireOptions Options(int number) =>
+        new()
+        {
+            Owner = $"{number}",
+            Metadata = s_largeMetadata,
+            Wait = TimeSpan.FromMinutes(10),
+            Ttl = TimeSpan.FromHours(1),
+        };
+}

@@ -1,0 +1,229 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Tests.Locks;
+using LockService.Recipes.Tests.Transactions;
+using LockService.Recipes.Transactions;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases;
+
+/// <summary>Races in which another change or a crash falls between two steps of an instance.</summary>
+public sealed class LockRaceTests
+{
+    private static readonly AcquireOptions s_try = new() { Owner = "me", Ttl = TimeSpan.FromHours(1) };
+    private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(10) };
+
+    [Fact]
+    public Task Expiry_of_a_multilock_lease_that_was_just_renewed_fails_promptly() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination observing = site.StartWithoutUpkeep();
+            Coordination renewing = site.Start();
+            LockGrant grant = await MultiLockTests.GrantedAsync(
+                renewing.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_try, default)
+            );
+            Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
+            SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
+            Assert.NotNull(await renewing.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+            TimeSpan began = site.Now;
+
+            Assert.False(
+                await observing
+                    .Get<LeaseTerminator>()
+                    .EndAsync(
+                        lease,
+                        seen.Held.Record,
+                        new Ending("", LockEventType.Expired, seen.Version),
+                        observing.Get<CommitPipelines>().NewDeadline()
+                    )
+            );
+
+            Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+            Assert.NotNull(await renewing.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Multilock_release_succeeds_after_its_bound_key_changed_since_a_rejected_transaction(bool inTransaction) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            string lease = (
+                await MultiLockTests.GrantedAsync(instance.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_try, default))
+            ).LeaseId;
+            await instance.Configuration.PutAsync("k", TransactionTests.Value("0") with { LeaseId = lease }, StateCondition.None, null);
+            string ended = (await Instances.GrantedAsync(instance.Locks.AcquireAsync("c", s_try, default))).LeaseId;
+            Assert.True(await instance.Locks.ReleaseAsync("c", ended, null));
+            Assert.IsType<TransactionAnswer.Rejected>(
+                await TransactionTests.RunAsync(
+                    instance,
+                    [],
+                    [new TransactionOperation.Release(lease), new TransactionOperation.Release(ended)]
+                )
+            );
+            await instance.Configuration.PutAsync("k", TransactionTests.Value("1") with { LeaseId = lease }, StateCondition.None, null);
+
+            if (inTransaction)
+            {
+                Assert.IsType<TransactionAnswer.Done>(
+                    await TransactionTests.RunAsync(instance, [], [new TransactionOperation.Release(lease)])
+                );
+            }
+            else
+            {
+                Assert.True(await instance.MultiLocks.ReleaseAsync(lease, null));
+            }
+
+            Assert.Empty((await instance.Locks.GetAsync("b", default)).Holders);
+        });
+
+    [Fact]
+    public Task Remaining_readers_are_granted_after_the_instance_that_granted_the_first_batch_dies() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination staying = site.Start();
+            Task<AcquireResult>[] readers = await GrantedByDyingInstanceAsync(site, staying, LeaseQueue.MaxGrants + 10);
+
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Equal(readers.Length, readers.Count(one => one.IsCompletedSuccessfully));
+        });
+
+    [Fact]
+    public Task New_reader_gets_a_response_after_the_instance_that_was_granting_a_batch_dies() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination staying = site.Start();
+            await GrantedByDyingInstanceAsync(site, staying, 3 * LeaseQueue.MaxGrants);
+
+            Task<AcquireResult> newcomer = staying.Locks.AcquireAsync("l", s_try with { Mode = LockMode.Shared }, default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(500));
+
+            Assert.True(newcomer.IsCompleted);
+        });
+
+    [Fact]
+    public Task Conversion_batched_with_the_release_of_its_lease_reports_the_lease_as_ended() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try with { Mode = LockMode.Shared }, default));
+            LockGrant own = await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try with { Mode = LockMode.Shared }, default));
+
+            Task<AcquireResult> converting = instance.Locks.ConvertAsync("l", s_wait with { LeaseId = own.LeaseId }, default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(10));
+            await instance.Locks.ReleaseAsync("l", own.LeaseId);
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+
+            Assert.True(converting.IsCompleted);
+            Assert.IsType<AcquireResult.Ended>(await converting);
+        });
+
+    [Fact]
+    public Task Waiter_of_a_new_instance_is_not_dropped_by_a_concurrent_liveness_check() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork far = site.NewNetwork();
+            await using Coordination looking = site.StartWithoutUpkeep(network: far);
+            Coordination holding = site.Start();
+            await Instances.GrantedAsync(holding.Locks.AcquireAsync("l", s_try, default));
+            await Instances.GrantedAsync(looking.Locks.AcquireAsync("other", s_try, default));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            far.Latency = TimeSpan.FromMilliseconds(100);
+
+            Task looked = looking.Get<LeaseStore>().Of(LeaseKind.Lock).RecoverQueueAsync("l", looking.Get<CommitPipelines>().NewDeadline());
+            await site.PassAsync(TimeSpan.FromMilliseconds(120));
+            Coordination starting = site.Start();
+            Task<AcquireResult> waiting = starting.Locks.AcquireAsync("l", s_wait, default);
+            await looked;
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            Assert.False(waiting.IsCompleted);
+            Assert.Equal(1, (await holding.Locks.GetAsync("l", default)).QueueLength);
+        });
+
+    [Fact]
+    public Task Multilock_waiter_removed_from_one_queue_rejoins_it_and_is_granted() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination holding = site.Start();
+            await using Coordination waiting = site.StartWithoutUpkeep();
+            LockGrant a = await Instances.GrantedAsync(holding.Locks.AcquireAsync("a", s_try, default));
+            LockGrant b = await Instances.GrantedAsync(holding.Locks.AcquireAsync("b", s_try, default));
+            Task<AcquireResult> both = waiting.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_wait, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            LeaseQueue queue = await site.Observer.QueueAsync("a");
+            await site.Observer.SetDataAsync("/lockservice/locks/a", (queue with { Waiters = [] }).ToBytes(), -1);
+
+            Assert.Single(waiting.Get<LocalWaiters>().All).Notify(WaiterNotification.Called);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            Assert.True(await holding.Locks.ReleaseAsync("a", a.LeaseId, null));
+            Assert.True(await holding.Locks.ReleaseAsync("b", b.LeaseId, null));
+            await MultiLockTests.GrantedAsync(both);
+        });
+
+    [Fact]
+    public Task Grant_missed_during_a_watch_gap_is_found_although_the_first_read_fails() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(o => o with { SessionTimeout = TimeSpan.FromSeconds(30) }, network);
+            Coordination other = site.Start();
+            LockGrant held = await Instances.GrantedAsync(other.Locks.AcquireAsync("l", s_try, default));
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_wait, default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            int begun = instance.Get<RemoteGrantWatcher>().WatchCount;
+            network.Latency = TimeSpan.FromMilliseconds(5);
+            network.Refuse(TimeSpan.FromSeconds(1));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId, null));
+
+            while (instance.Get<RemoteGrantWatcher>().WatchCount == begun)
+            {
+                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+            }
+
+            network.Stall(TimeSpan.FromSeconds(5));
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+
+            Assert.True(waiting.IsCompleted);
+        });
+
+    /// <summary>Queues many readers, then releases the lock through an instance that dies right after its first batch of grants.</summary>
+    private static async Task<Task<AcquireResult>[]> GrantedByDyingInstanceAsync(VirtualSite site, Coordination staying, int count)
+    {
+        VirtualNetwork network = site.NewNetwork();
+        Coordination dying = site.StartWithoutUpkeep(network: network);
+        // Warm up: the first grant to another instance creates the parent znodes that later grants need.
+        LockGrant first = await Instances.GrantedAsync(dying.Locks.AcquireAsync("other", s_try, default));
+        Task<AcquireResult> second = staying.Locks.AcquireAsync("other", s_wait, default);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await dying.Locks.ReleaseAsync("other", first.LeaseId, null);
+        await Instances.GrantedAsync(second);
+
+        LockGrant held = await Instances.GrantedAsync(dying.Locks.AcquireAsync("l", s_try, default));
+        Task<AcquireResult>[] readers =
+        [
+            .. Enumerable.Range(0, count).Select(_ => staying.Locks.AcquireAsync("l", s_wait with { Mode = LockMode.Shared }, default)),
+        ];
+        // Let the cache expire, so that the instance reads the queue before it writes.
+        await site.PassAsync(TimeSpan.FromSeconds(12));
+        network.DropNextReply(RequestKind.Multi);
+        network.Refuse(TimeSpan.FromHours(1));
+        _ = dying.Locks.ReleaseAsync("l", held.LeaseId, null).ContinueWith(one => one.Exception, TaskScheduler.Default);
+        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+        Assert.Equal(LeaseQueue.MaxGrants, readers.Count(one => one.IsCompletedSuccessfully));
+        return readers;
+    }
+}

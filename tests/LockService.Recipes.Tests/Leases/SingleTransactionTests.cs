@@ -1,0 +1,106 @@
+using LockService.Recipes.Elections;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Termination;
+using LockService.Recipes.Once;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Tests.Elections;
+using LockService.Recipes.Tests.Semaphores;
+using LockService.Recipes.Tests.Store;
+using LockService.Simulation.Scenarios;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases;
+
+/// <summary>Requests that change several znodes do so in one transaction, which the zxids of those znodes show.</summary>
+public sealed class SingleTransactionTests
+{
+    private static readonly KeyedRequest s_key = IdempotentRequestsTests.Request("k");
+
+    [Fact]
+    public Task Removing_a_once_value_ends_the_loader_and_writes_the_record_in_the_same_transaction() =>
+        Scenario.PlayAsync(async site =>
+        {
+            OnceRecipe once = site.Start().Once;
+            var options = new AcquireOptions { Owner = "loader" };
+            var first = Assert.IsType<OnceResult.Loader>(await once.GetAsync("v", options, default));
+            await once.PublishAsync("v", first.Grant.LeaseId, "1"u8.ToArray(), TimeSpan.FromMilliseconds(100), null, default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(500));
+            Assert.IsType<OnceResult.Loader>(await once.GetAsync("v", options, default));
+            Task<OnceResult> next = once.GetAsync("v", options with { Wait = TimeSpan.FromMinutes(1) }, default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(500));
+
+            await once.RemoveAsync("v", new ForceReleaseOptions { Caller = "me", Key = NewKey() }, default);
+
+            long zxid = await RecordZxidAsync(site);
+            Assert.Equal(zxid, (await StatAsync(site, "values/v")).ModifiedZxid);
+            Assert.Equal(zxid, Assert.IsType<OnceResult.Loader>(await next).Grant.FencingToken);
+        });
+
+    [Fact]
+    public Task Force_removing_a_semaphore_never_leaves_holders_without_a_limit() =>
+        Scenario.PlayAsync(async site =>
+        {
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, 3);
+            using Watch firstChange = (await site.Observer.WatchExistsAsync("/lockservice/semaphores/s")).Watch;
+
+            await semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, NewKey());
+
+            Assert.Equal(WatchEventType.NodeDeleted, (await firstChange.Changed).Type);
+            Assert.NotEqual(0, await RecordZxidAsync(site));
+        });
+
+    [Fact]
+    public Task Force_removing_a_semaphore_with_more_holders_than_fit_in_one_transaction_ends_all_leases() =>
+        Scenario.PlayAsync(async site =>
+        {
+            SemaphoreRecipe semaphores = await SemaphoreWithHoldersAsync(site, ForceRelease.MaxAtOnce + 1);
+
+            RemoveResult result = await semaphores.RemoveAsync(
+                "s",
+                new ForceReleaseOptions { Caller = "me" },
+                StateCondition.None,
+                NewKey()
+            );
+
+            Assert.Equal(RemoveResult.Removed, result);
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/semaphores/s"));
+            Assert.NotEqual(0, await RecordZxidAsync(site));
+        });
+
+    [Fact]
+    public Task Campaigning_again_changes_the_value_and_renews_the_lease_in_the_same_transaction() =>
+        Scenario.PlayAsync(async site =>
+        {
+            ElectionRecipe elections = site.Start().Elections;
+            Leadership leader = await ElectionTests.ElectedAsync(elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
+            CampaignOptions again = ElectionTests.Candidate("a") with { LeaseId = leader.LeaseId, Value = "2"u8.ToArray(), Key = NewKey() };
+
+            Assert.Equal(leader.Term, (await ElectionTests.ElectedAsync(elections.CampaignAsync("e", again, default))).Term);
+
+            long zxid = await RecordZxidAsync(site);
+            Assert.Equal(zxid, (await StatAsync(site, "elections/e")).ModifiedZxid);
+            Assert.Equal(zxid, (await StatAsync(site, $"elections/e/{Lease.Parse("/lockservice", leader.LeaseId)!.Node}")).ModifiedZxid);
+        });
+
+    private static async Task<SemaphoreRecipe> SemaphoreWithHoldersAsync(VirtualSite site, int holders)
+    {
+        SemaphoreRecipe semaphores = site.Start().Semaphores;
+        await semaphores.SetAsync("s", new SemaphoreSettings(holders), StateCondition.None, null, default);
+        for (int i = 0; i < holders; i++)
+        {
+            await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));
+        }
+
+        return semaphores;
+    }
+
+    private static KeyedRequest NewKey() => IdempotentRequestsTests.Request("k");
+
+    private static async Task<long> RecordZxidAsync(VirtualSite site) =>
+        (await StatAsync(site, $"idempotency/{s_key.Shard}/{s_key.Digest}")).CreatedZxid;
+
+    private static async Task<Stat> StatAsync(VirtualSite site, string path) =>
+        (await site.Observer.GetDataAsync($"/lockservice/{path}"))!.Stat;
+}

@@ -1,0 +1,201 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Queues;
+
+/// <summary>Every queue operation completes, however stale the instance's cached view of the queue is.</summary>
+public sealed class QueueProgressTests
+{
+    private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(1);
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    public Task Dequeue_after_a_paused_queue_was_deleted_sees_only_the_current_queue(int operatorInstance, bool recreate) =>
+        Scenario.PlayAsync(async site =>
+        {
+            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            QueueRecipe consumer = instances[0];
+            QueueRecipe operators = instances[operatorInstance];
+            await consumer.EnqueueAsync("q", QueueTests.Bodies(1), default);
+            Assert.Single(await consumer.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await consumer.EnqueueAsync("q", QueueTests.Bodies(2), default);
+            await operators.PauseAsync("q", pauses: true, null, default);
+            Assert.Empty(await consumer.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            await operators.RemoveAsync("q", StateCondition.None, null, default);
+            if (recreate)
+            {
+                await consumer.EnqueueAsync("q", QueueTests.Bodies(3), default);
+            }
+
+            IReadOnlyList<LeasedMessage> messages = await consumer.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
+
+            Assert.Equal(recreate ? [3] : [], messages.Select(QueueTests.Number));
+            Assert.False(consumer.IsPaused("q"));
+        });
+
+    [Fact]
+    public Task Dequeue_whose_write_keeps_conflicting_fails_at_its_deadline() =>
+        Scenario.PlayAsync(async site =>
+        {
+            QueueRecipe queues = site.StartDistant(1, latencyMs: 5)[0].Queues;
+            await queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
+            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
+            await site.Observer.SetDataAsync(tree.Pauses, default, -1);
+
+            Task dequeue = queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => dequeue.WaitAsync(TimeSpan.FromSeconds(3), site.Clock));
+        });
+
+    [Fact]
+    public Task Waiting_dequeue_whose_write_keeps_conflicting_backs_off() =>
+        Scenario.PlayAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
+            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
+            await site.Observer.SetDataAsync(tree.Pauses, default, -1);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(0.5), s_lease, default)
+            );
+
+            // Every second conflict asks for a turn, and the others back off for at least 10 ms, during 3 s in all.
+            Assert.InRange((await site.Observer.ExistsAsync(tree.Returns))!.Value.Version, 1, 310);
+        });
+
+    [Theory]
+    [InlineData("tail")]
+    [InlineData("returns")]
+    public Task Dequeue_from_a_queue_that_lacks_a_fixed_znode_fails_without_retrying_and_other_queues_are_still_listed(string znode) =>
+        Scenario.PlayAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
+            await queues.EnqueueAsync("intact", QueueTests.Bodies(2), default);
+            QueueTree tree = (await new QueueNodes(site.Observer, "q").TreeAsync())!.Value;
+            await site.Observer.DeleteAsync($"{tree.Backlog}/{znode}");
+
+            var error = await Assert.ThrowsAsync<WrongKindException>(() => queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+
+            Assert.Contains($"{tree.Backlog}/{znode} was deleted", error.Message, StringComparison.Ordinal);
+            Assert.Contains((await queues.ListAsync("", "", 10, default)).Items, queue => queue.Name == "intact");
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task Random_operations_at_two_instances_complete_and_agree_with_the_counts(int seed) => PlayRandomAsync(seed, steps: 500);
+
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public Task Many_random_operations_at_two_instances_complete_and_agree_with_the_counts(int seed) =>
+        PlayRandomAsync(seed, steps: 10_000);
+
+    /// <summary>A 503 fails the test with its exception, and a loop that spins fails it with the scenario's timeout.</summary>
+    private static Task PlayRandomAsync(int seed, int steps) =>
+        Scenario.PlayAsync(async site =>
+        {
+            var random = new Random(seed);
+            QueueRecipe[] instances = [site.Start().Queues, site.Start().Queues];
+            List<string> ids = ["none"];
+            List<string> leases = ["none"];
+            for (int step = 0; step < steps; step++)
+            {
+                QueueRecipe queues = instances[random.Next(4) == 0 ? 1 : 0];
+                try
+                {
+                    await RunAsync(queues);
+                }
+                catch (QueueFullException)
+                {
+                    // The settings allow very few messages.
+                }
+            }
+
+            async Task RunAsync(QueueRecipe queues)
+            {
+                switch (random.Next(17))
+                {
+                    case 0 or 1 or 2:
+                        var message = new NewMessage(QueueTests.Bodies(1)[0])
+                        {
+                            Priority = random.Next(2),
+                            GroupId = Pick(null, null, "a", "b"),
+                            DeduplicationKey = Pick(null, null, null, "k"),
+                            TimeToLive = Pick<TimeSpan?>(null, null, TimeSpan.FromMilliseconds(300)),
+                        };
+                        ids.AddRange(await queues.EnqueueAsync("q", [message], null, default));
+                        break;
+                    case 3 or 4 or 5:
+                        TimeSpan wait = TimeSpan.FromMilliseconds(Pick(0, 0, 20));
+                        IReadOnlyList<LeasedMessage> leased = await queues.DequeueAsync("q", 2, wait, s_lease, default);
+                        leases.AddRange(leased.Select(one => one.LeaseId));
+                        break;
+                    case 6:
+                        await queues.AckAsync("q", [Recent(leases)], default);
+                        break;
+                    case 7:
+                        await queues.NackAsync("q", [Recent(leases)], Pick(TimeSpan.Zero, s_lease), null, default);
+                        break;
+                    case 8 or 9:
+                        await queues.PauseAsync("q", pauses: random.Next(2) == 0, null, default);
+                        break;
+                    case 10:
+                        await queues.RemoveAsync("q", StateCondition.None, null, default);
+                        break;
+                    case 11:
+                        await queues.Messages.PurgeAsync("q", null, null, default);
+                        break;
+                    case 12:
+                        await queues.Messages.RedriveAsync("q", null, 10, null, default);
+                        break;
+                    case 13:
+                        var settings = new QueueSettings
+                        {
+                            MaxLength = Pick(2, 100),
+                            MaxDeliveries = Pick(1, 5),
+                            OnDeadLetter = Pick(DeadLetterEffect.Continue, DeadLetterEffect.Stop),
+                            Deduplicate = Pick(DeduplicationScope.Window, DeduplicationScope.UntilAcked),
+                        };
+                        await queues.SetAsync("q", settings, StateCondition.None, null, default);
+                        break;
+                    case 14:
+                        TimeSpan? delay = Pick<TimeSpan?>(null, TimeSpan.Zero, s_lease);
+                        ids.Add(
+                            (await queues.Messages.ChangeAsync("q", Recent(ids), delay, Pick<int?>(null, 0, 1), null, default)).MessageId
+                        );
+                        break;
+                    case 15:
+                        await queues.Messages.RemoveAsync("q", Recent(ids), isForced: true, null, default);
+                        await site.PassAsync(TimeSpan.FromMilliseconds(Pick(0, 200, 3_000)));
+                        break;
+                    default:
+                        await AssertReadyMessageIsDeliveredAsync(queues);
+                        break;
+                }
+            }
+
+            async Task AssertReadyMessageIsDeliveredAsync(QueueRecipe queues)
+            {
+                string id = (await queues.EnqueueAsync("q", [new NewMessage(QueueTests.Bodies(2)[0])], null, default))[0];
+                QueueState state = (await queues.GetAsync("q", default))!;
+                Assert.True(state.Ready > 0, $"The counts omit the ready message {id}.");
+                IReadOnlyList<LeasedMessage> leased = await Pick(instances).DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
+                Assert.Equal(state.IsPaused ? 0 : 1, leased.Count);
+            }
+
+            T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+
+            string Recent(List<string> values) => values[^Math.Min(values.Count, 1 + random.Next(3))];
+        });
+}

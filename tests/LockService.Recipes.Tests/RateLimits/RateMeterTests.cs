@@ -1,0 +1,396 @@
+using LockService.Recipes.Calendars;
+using LockService.Recipes.Engine.Documents;
+using LockService.Recipes.RateLimits;
+using Xunit;
+
+namespace LockService.Recipes.Tests.RateLimits;
+
+/// <summary>The rate limiting algorithms as pure functions. Times are in milliseconds.</summary>
+public sealed class RateMeterTests
+{
+    private const long Window = 1_000;
+
+    private static readonly TakeOptions s_ten = new() { Limit = 10, Window = TimeSpan.FromMilliseconds(Window) };
+
+    /// <summary>Random takes, waits, cancellations, refunds and resets.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void Sliding_window_never_exceeds_the_limit_wherever_the_window_starts(int seed)
+    {
+        var random = new Random(seed);
+        for (int round = 0; round < 300; round++)
+        {
+            var options = new TakeOptions
+            {
+                Limit = random.Next(1, round % 2 == 0 ? 10 : 200),
+                Window = TimeSpan.FromMilliseconds(random.Next(100, 3_000)),
+            };
+            int pause = random.Next(2, 200);
+            var limit = new Driver(options);
+            for (int i = 0; i < 300; i++)
+            {
+                limit.Now += random.Next(pause);
+                switch (random.Next(20))
+                {
+                    case 0:
+                        limit.LeaveOne(random);
+                        break;
+                    case 1:
+                        limit.GiveBackOne(random);
+                        break;
+                    case 2 when random.Next(10) == 0:
+                        limit.Remove();
+                        break;
+                    default:
+                        limit.Take(random.Next(1, (int)Math.Min(5, options.Limit) + 1), random.Next(3) == 0 ? random.Next(5_000) : 0);
+                        break;
+                }
+            }
+
+            limit.AssertNeverMoreThanTheLimit();
+        }
+    }
+
+    [Fact]
+    public void Whole_limit_is_available_at_once_and_again_after_exactly_one_window()
+    {
+        var limit = new Driver(s_ten);
+        Assert.Equal((true, 0, Window), (limit.Take(10, 0), limit.Meter.Remaining, limit.Meter.ResetMs));
+
+        limit.Now = Window - 1;
+        Assert.False(limit.Take(1, 0));
+        limit.Now = Window;
+        Assert.True(limit.Take(10, 0));
+    }
+
+    [Fact]
+    public void Saturated_limit_grants_at_least_97_percent_and_its_state_stays_small()
+    {
+        var limit = new Driver(s_ten with { Limit = 1_000 });
+        int taken = 0;
+        int most = 0;
+        for (; limit.Now < 100 * Window; limit.Now++)
+        {
+            for (int i = 0; i < 3 && limit.Take(1, 0); i++)
+            {
+                taken++;
+            }
+
+            most = Math.Max(most, RateLimitKind.Instance.Write(limit.State).Length);
+        }
+
+        Assert.InRange(taken, 100_000 * 32 / 33, 100_000);
+        Assert.InRange(most, 1, 500);
+    }
+
+    [Fact]
+    public void Many_waiters_are_served_in_order_and_the_state_stays_small()
+    {
+        var limit = new Driver(s_ten);
+        for (int i = 0; i < 2_500; i++)
+        {
+            limit.Now += i < 100 ? 17 : 1;
+            Assert.True(limit.Take(1 + (i % 3), 600_000));
+        }
+
+        Assert.Equal(limit.Granted.Select(one => one.At).Order(), limit.Granted.Select(one => one.At));
+        Assert.InRange(RateLimitKind.Instance.Write(limit.State).Length, 1, 1_000);
+        limit.AssertNeverMoreThanTheLimit();
+    }
+
+    /// <summary>Every waiter has a different due time, which is the worst case for the log.</summary>
+    [Fact]
+    public void State_stays_small_when_every_waiter_uses_a_different_window()
+    {
+        var limit = new Driver(s_ten with { Limit = 1_000_000, Window = TimeSpan.FromMinutes(5) });
+        Assert.True(limit.Take(1_000_000, 0));
+        for (int i = 1; i < 2_000; i++)
+        {
+            limit.Options = limit.Options with { Window = TimeSpan.FromMilliseconds(300_000 + i) };
+            Assert.True(limit.Take(1, 600_000));
+        }
+
+        Assert.InRange(RateLimitKind.Instance.Write(limit.State).Length, 1, 2_000 * RateLimit.MaxMeters);
+    }
+
+    [Fact]
+    public void Expired_tokens_do_not_count_again_after_switching_algorithms()
+    {
+        foreach (long? burst in new long?[] { null, 10 })
+        {
+            var limit = new Driver(s_ten with { Burst = burst });
+            Assert.True(limit.Take(10, 0));
+            limit.Now += Window;
+            limit.Options = s_ten with { Burst = burst is null ? 10 : null };
+            Assert.True(limit.Take(10, 0));
+        }
+    }
+
+    [Fact]
+    public void Raising_an_exhausted_limit_makes_the_difference_available_at_once()
+    {
+        foreach (long? burst in new long?[] { null, 10 })
+        {
+            var limit = new Driver(s_ten with { Burst = burst });
+            Assert.True(limit.Take(10, 0));
+            Assert.False(limit.Take(1, 0));
+
+            limit.Options = limit.Options with { Limit = 15, Burst = burst + 5 };
+            Assert.True(limit.Take(5, 0));
+            Assert.False(limit.Take(1, 0));
+
+            // A request with the old limit must not refill the new one.
+            limit.Options = limit.Options with { Limit = 10, Burst = burst };
+            Assert.False(limit.Take(1, 0));
+            limit.Options = limit.Options with { Limit = 15, Burst = burst + 5 };
+            Assert.False(limit.Take(1, 0));
+        }
+    }
+
+    [Fact]
+    public void Refunded_tokens_are_available_again_and_go_to_waiters_first()
+    {
+        foreach (long? burst in new long?[] { null, 10 })
+        {
+            var limit = new Driver(s_ten with { Burst = burst });
+            Assert.True(limit.Take(10, 0));
+            limit.GiveBack(4);
+            Assert.True(limit.Take(4, 0));
+            Assert.False(limit.Take(1, 0));
+
+            Assert.True(limit.Take(2, 5_000));
+            Assert.True(limit.Granted[^1].At > limit.Now);
+            limit.GiveBack(2);
+            Assert.Equal(limit.Now, limit.Granted[^1].At);
+            Assert.False(limit.Take(1, 0));
+        }
+    }
+
+    [Fact]
+    public void Refund_never_exceeds_the_tokens_taken()
+    {
+        foreach (long? burst in new long?[] { null, 10 })
+        {
+            var limit = new Driver(s_ten with { Burst = burst });
+            Assert.True(limit.Take(3, 0));
+            limit.GiveBack(1_000_000_000);
+            Assert.True(limit.Take(10, 0));
+            Assert.False(limit.Take(1, 0));
+        }
+    }
+
+    [Fact]
+    public void Alternating_between_algorithms_grants_no_more_than_either_allows()
+    {
+        var limit = new Driver(s_ten);
+        for (int i = 0; i < 100; i++)
+        {
+            limit.Options = s_ten with { Burst = i % 2 == 0 ? 10 : null };
+            limit.Take(1, 0);
+        }
+
+        Assert.Equal(10, limit.Granted.Count);
+    }
+
+    [Fact]
+    public void Takes_with_other_parameters_never_erase_what_was_counted()
+    {
+        var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
+        TakeOptions[] slow = [hourly, hourly with { Burst = 3 }, new() { Limit = 3, Period = CalendarPeriod.Of("day", "UTC") }];
+        TakeOptions[] other =
+        [
+            s_ten,
+            s_ten with
+            {
+                Burst = 3,
+            },
+            hourly with
+            {
+                Burst = 100,
+            },
+            new() { Limit = 100, Period = CalendarPeriod.Of("month", "Asia/Tokyo") },
+        ];
+        foreach ((TakeOptions first, TakeOptions second) in slow.SelectMany(first => other.Select(second => (first, second))))
+        {
+            var limit = new Driver(first) { Now = 1_800_000_000_000 };
+            Assert.True(limit.Take(3, 0));
+            limit.Options = second;
+            for (int i = 0; i < 3; i++)
+            {
+                limit.Now += 1_200;
+                Assert.True(limit.Take(1, 0), $"{second} after {first}");
+            }
+
+            limit.Now += 1_200;
+            limit.Options = first;
+            Assert.False(limit.Take(1, 0), $"{first} after {second}");
+        }
+    }
+
+    [Fact]
+    public void Many_different_short_windows_do_not_evict_an_hourly_count()
+    {
+        var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
+        var limit = new Driver(hourly);
+        Assert.True(limit.Take(3, 0));
+        for (int i = 0; i < 20; i++)
+        {
+            limit.Now += 200;
+            limit.Options = new TakeOptions { Limit = 100, Window = TimeSpan.FromMilliseconds(5_000 + i) };
+            Assert.True(limit.Take(1, 0));
+        }
+
+        limit.Now += 60_000;
+        limit.Options = hourly;
+        Assert.False(limit.Take(1, 0));
+        limit.Options = hourly with { Window = TimeSpan.FromMinutes(59) };
+        Assert.False(limit.Take(1, 0));
+    }
+
+    [Fact]
+    public void Meter_of_an_abandoned_policy_is_dropped_despite_continuing_traffic()
+    {
+        var limit = new Driver(s_ten with { Window = TimeSpan.FromSeconds(10) });
+        Assert.True(limit.Take(1, 0));
+        limit.Options = s_ten;
+
+        for (; limit.Now <= 10_000; limit.Now += 500)
+        {
+            Assert.True(limit.Take(1, 0));
+        }
+
+        Assert.Single(limit.State!.Meters);
+    }
+
+    [Fact]
+    public void State_survives_serialization()
+    {
+        foreach (
+            TakeOptions options in (TakeOptions[])
+                [s_ten, s_ten with { Burst = 5 }, new() { Limit = 10, Period = CalendarPeriod.Of("month", "Europe/Berlin") }]
+        )
+        {
+            var limit = new Driver(options) { Now = 1_800_000_000_000 };
+            limit.Take(3, 0);
+            limit.Now += 20;
+            limit.Take(5, 600_000);
+            limit.GiveBack(1);
+            ReadOnlyMemory<byte> written = RateLimitKind.Instance.Write(limit.State);
+
+            RateLimit read = RateLimitKind.Instance.Read(written)!;
+
+            Assert.Equal(
+                (limit.Meter.GetType(), limit.Meter.Remaining, limit.Meter.ResetMs),
+                (read.Meters[0].GetType(), read.Meters[0].Remaining, read.Meters[0].ResetMs)
+            );
+            Assert.Equal(written.ToArray(), RateLimitKind.Instance.Write(read).ToArray());
+        }
+    }
+
+    /// <summary>Drives one limit and records when its tokens were granted.</summary>
+    private sealed class Driver(TakeOptions options)
+    {
+        private readonly List<(TakeOutcome Outcome, long Cost)> _taken = [];
+        private readonly List<(long At, long Cost)> _before = [];
+        private long _from;
+
+        internal TakeOptions Options { get; set; } = options;
+
+        internal long Now { get; set; }
+
+        internal RateLimit? State { get; private set; }
+
+        internal RateMeter Meter => State!.Meters[0];
+
+        private RateLimitTime Time => new(Now, Now);
+
+        /// <summary>The grants since the last reset. A reservation that moved to before the reset is served at the reset.</summary>
+        internal List<(long At, long Cost)> Granted => [.. _taken.Select(one => (Math.Max(_from, one.Outcome.DueAtIn(Meter)), one.Cost))];
+
+        internal bool Take(long cost, long waitMs)
+        {
+            TakeOptions taking = Options with { Cost = cost, Wait = TimeSpan.FromMilliseconds(waitMs) };
+            Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(State, Time);
+            State = applied.Content;
+            if (applied.IsEffective)
+            {
+                _taken.Add((applied.Outcome, cost));
+            }
+
+            return applied.IsEffective;
+        }
+
+        /// <summary>Cancels a random reservation.</summary>
+        internal void LeaveOne(Random random)
+        {
+            (TakeOutcome Outcome, long Cost)[] waiting = [.. _taken.Where(one => one.Outcome.DueAtIn(Meter) > Now)];
+            if (waiting.Length > 0)
+            {
+                (TakeOutcome Outcome, long Cost) one = waiting[random.Next(waiting.Length)];
+                _taken.Remove(one);
+                State = (Options with { Cost = one.Cost }).Undo(State, one.Outcome) is { IsEffective: true } left ? left.Content : State;
+            }
+        }
+
+        /// <summary>Refunds a random grant that still counts.</summary>
+        internal void GiveBackOne(Random random)
+        {
+            (TakeOutcome Outcome, long Cost)[] had =
+            [
+                .. _taken.Where(one => one.Outcome.DueAtIn(Meter) is var due && due <= Now && due > Now - Options.Window.TotalMilliseconds),
+            ];
+            if (had.Length > 0)
+            {
+                (TakeOutcome Outcome, long Cost) one = had[random.Next(had.Length)];
+                _taken.Remove(one);
+                GiveBack(one.Cost);
+            }
+        }
+
+        internal void GiveBack(long cost)
+        {
+            Settle();
+            State = State!.Refund(cost, Time);
+        }
+
+        internal void Remove()
+        {
+            AssertNeverMoreThanTheLimit();
+            _taken.RemoveAll(one => one.Outcome.DueAtIn(Meter) <= Now);
+            _before.Clear();
+            State = State?.Reset(Time);
+            _from = Now;
+        }
+
+        internal void AssertNeverMoreThanTheLimit()
+        {
+            (long At, long Cost)[] all = [.. _before, .. State is null ? [] : Granted];
+            Array.Sort(all);
+            long within = 0;
+            for (int first = 0, last = 0; last < all.Length; last++)
+            {
+                within += all[last].Cost;
+                for (; all[last].At - all[first].At >= Options.Window.TotalMilliseconds; first++)
+                {
+                    within -= all[first].Cost;
+                }
+
+                Assert.InRange(within, 0, Options.Limit);
+            }
+        }
+
+        /// <summary>Fixes the times of past grants, so that later shifts move only reservations.</summary>
+        private void Settle()
+        {
+            foreach ((TakeOutcome Outcome, long Cost) one in _taken.Where(one => one.Outcome.DueAtIn(Meter) <= Now).ToArray())
+            {
+                _before.Add((Math.Max(_from, one.Outcome.DueAtIn(Meter)), one.Cost));
+                _taken.Remove(one);
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using LockService.Recipes.Store.Reads;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    private readonly BatchedReads _reads = new();
+    private ZooKeeperProxy _proxy = null!;
+    private ZooKeeperClient _client = null!;
+
+    public async Task InitializeAsync()
+    {
+        _proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
+        _client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(_proxy.ConnectString + await zooKeeper.NewRootAsync()) }
+        );
+        await _client.CreateAsync("/a");
+        await _client.CreateAsync("/a/one", "1"u8.ToArray());
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        _proxy.Dispose();
+    }
+
+    [Fact]
+    public async Task Reads_that_arrive_during_a_request_share_the_next_request_and_its_sync()
+    {
+        _proxy.Stall(ProxyDirections.ToClient);
+        Task<DirectoryListing?> first = _reads.ListAsync(_client, "/a", latest: false, default);
+        Task<DirectoryListing?>[] others =
+        [
+            .. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", latest: true, default)),
+        ];
+        Task<NodeData?[]> data = _reads.GetDataAsync(_client, ["/a/one", "/a/none"], latest: false, default);
+        _proxy.Resume();
+
+        Assert.Equal(["one"], (await first)!.Names);
+        DirectoryListing?[] listed = await Task.WhenAll(others);
+        Assert.All(listed.Where((_, i) => i % 2 == 0), listing => Assert.Equal(["one"], listing!.Names));
+        Assert.All(listed.Where((_, i) => i % 2 == 1), Assert.Null);
+        Assert.Equal(["1"u8.ToArray(), null], (await data).Select(node => node?.Data.ToArray()));
+        Assert.Equal(2, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+        Assert.Equal(1, _proxy.Requests.Count(request => request.Kind == RequestKind.Sync));
+    }
+
+    [Fact]
+    public async Task Reads_beyond_the_batch_size_are_split_into_further_requests()
+    {
+        _proxy.Stall(ProxyDirections.ToClient);
+        Task<DirectoryListing?>[] all = [.. Enumerable.Range(0, 301).Select(_ => _reads.ListAsync(_client, "/a", latest: false, default))];
+        _proxy.Resume();
+
+        Assert.All(await Task.WhenAll(all), listing => Assert.Single(listing!.Names));
+        Assert.Equal(1 + 3, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+    }
+
+    [Fact]
+    public async Task Empty_read_sends_no_request()
+    {
+        Assert.Empty(await _reads.ListAsync(_client, [], latest: true, default));
+        Assert.Empty(await _reads.GetDataAsync(_client, [], latest: true, default));
+        Assert.DoesNotContain(_proxy.Requests, request => request.Kind is RequestKind.MultiRead or RequestKind.Sync);
+    }
+
+    [Fact]
+    public async Task Cancelled_read_does_not_affect_the_others_in_its_batch()
+    {
+        using var leave = new CancellationTokenSource();
+        _proxy.Stall(ProxyDirections.ToClient);
+        Task<DirectoryListing?> leaving = _reads.ListAsync(_client, "/a", latest: false, leave.Token);
+        Task<DirectoryListing?> staying = _reads.ListAsync(_client, "/a", latest: false, default);
+        await leave.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
+        _proxy.Resume();
+
+        Assert.Single((await Eventually.CompletesAsync("the other call completes", staying))!.Names);
+    }
+
+    [Theory]
+    [InlineData(RequestKind.MultiRead)]
+    [InlineData(RequestKind.Sync)]
+    public async Task Lost_reply_fails_the_batch_and_a_retry_succeeds(RequestKind kind)
+    {
+        Task struck = _proxy.DropNextReply(kind);
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => _reads.ListAsync(_client, "/a", latest: true, default));
+
+        await struck;
+        Assert.Single((await ListAgainAsync(latest: true))!.Names);
+    }
+
+    [Fact]
+    public async Task Read_on_an_ended_session_fails()
+    {
+        await zooKeeper.Server.KillSessionAsync(_client);
+
+        await Assert.ThrowsAsync<SessionEndedException>(() => ListAgainAsync(latest: false));
+    }
+
+    /// <summary>Retries a read across reconnects until it succeeds.</summary>
+    private async Task<DirectoryListing?> ListAgainAsync(bool latest)
+    {
+        while (true)
+        {
+            try
+            {
+                return await _reads.ListAsync(_client, "/a", latest, default);
+            }
+            catch (OutcomeUnknownException)
+            {
+                // The client is reconnecting, and the next request waits for that.
+            }
+        }
+    }
+}

@@ -1,0 +1,212 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>The commit pipeline under lost replies, connections, sessions and servers.</summary>
+public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
+{
+    private static readonly TimeSpan s_shortDeadline = TimeSpan.FromMilliseconds(500);
+
+    [Theory]
+    [InlineData(Loss.Reply)]
+    [InlineData(Loss.HalfTheReply)]
+    [InlineData(Loss.Request)]
+    [InlineData(Loss.ReplyAndSession)]
+    [InlineData(Loss.RequestAndSession)]
+    public async Task Lost_batch_is_applied_once_and_its_result_is_recovered(Loss loss)
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("p").Create("/p", "0"u8.ToArray(), CreateMode.Persistent));
+        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+
+        Task<CommitResult>[] units =
+        [
+            instance.CommitAsync(new AtomicWrite("p").Create("/p/1", default, CreateMode.Persistent)),
+            instance.CommitAsync(new AtomicWrite("p").SetData("/p", "1"u8.ToArray(), 0).Create("/p/2", default, CreateMode.Persistent)),
+        ];
+        await lose(null);
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(units));
+
+        NodeChildren children = (await instance.Direct.GetChildrenAsync("/p"))!;
+        Assert.Equal(2, children.Names.Count);
+        Stat? second = await instance.Direct.ExistsAsync("/p/2");
+        Assert.Equal(second?.CreatedZxid, results[1].Zxid);
+        Assert.Equal(1, children.Stat.Version);
+    }
+
+    [Theory]
+    [InlineData(Loss.Reply)]
+    [InlineData(Loss.Request)]
+    [InlineData(Loss.ReplyAndSession)]
+    public async Task Lost_batch_with_one_conflicting_write_gives_each_write_its_own_result(Loss loss)
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
+        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+
+        Task<CommitResult>[] units =
+        [
+            instance.CommitAsync(new AtomicWrite("p").Create("/p/a", default, CreateMode.Persistent)),
+            instance.CommitAsync(new AtomicWrite("p").SetData("/p", default, 17)),
+            instance.CommitAsync(new AtomicWrite("p").Create("/p/b", default, CreateMode.Persistent)),
+        ];
+        await lose(null);
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(units));
+
+        Assert.Equal([ErrorCode.Ok, ErrorCode.BadVersion, ErrorCode.Ok], results.Select(result => result.Error));
+        Assert.Equal(2, (await instance.Direct.GetChildrenAsync("/p"))!.Names.Count);
+    }
+
+    [Fact]
+    public async Task A_batch_in_flight_survives_the_crash_of_the_only_server()
+    {
+        await using TestServer server = await TestServer.StartAnyAsync();
+        await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
+        await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("p").Create("/p/n", default, CreateMode.Persistent));
+        await Eventually.TrueAsync("it was applied", async () => (await instance.Direct.GetChildrenAsync("/p"))!.Names.Count == 1);
+
+        await server.StopAsync();
+        instance.Proxy.Cut();
+        instance.Proxy.Resume();
+        await server.StartAsync();
+        await instance.DirectIsBackAsync();
+
+        CommitResult result = await Eventually.CompletesAsync("the write completes", unit);
+        Assert.True(result.Committed);
+        Assert.Single((await instance.Direct.GetChildrenAsync("/p"))!.Names);
+    }
+
+    [Fact]
+    public async Task Write_not_sent_by_its_deadline_fails_and_is_never_applied()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
+        await CutOffAsync(instance);
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent))
+        );
+
+        await ReconnectAsync(instance);
+        Assert.Null(await instance.Direct.ExistsAsync("/a"));
+    }
+
+    [Fact]
+    public async Task Write_unresolved_at_its_deadline_is_reported_as_unknown_and_later_as_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
+        await ReconnectAsync(instance);
+        var unclaimed = new TaskCompletionSource<CommitResult>();
+        Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
+        instance.Proxy.Refuse();
+
+        Task<CommitResult> unit = instance.CommitAsync(
+            new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent)
+        );
+        await dropped;
+        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+        Assert.False(unclaimed.Task.IsCompleted);
+
+        await ReconnectAsync(instance);
+        CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);
+        Assert.Equal((await instance.Direct.ExistsAsync("/n"))!.Value.CreatedZxid, result.Zxid);
+    }
+
+    [Fact]
+    public async Task Lost_write_that_was_reported_as_unknown_is_not_resent()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
+        await ReconnectAsync(instance);
+        Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
+        instance.Proxy.Refuse();
+
+        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        await cut;
+        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+
+        await ReconnectAsync(instance);
+        Assert.Null(await instance.Direct.ExistsAsync("/a"));
+    }
+
+    [Fact]
+    public async Task Deleted_sequence_znode_makes_a_lost_batch_unknown_and_the_pipeline_continues()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await ReconnectAsync(instance);
+        NodeChildren? markers = await instance.Direct.GetChildrenAsync("/lockservice/commit");
+        Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
+        instance.Proxy.Refuse();
+        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        await dropped;
+
+        await instance.Direct.DeleteAsync($"/lockservice/commit/{Assert.Single(markers!.Names)}");
+        instance.Proxy.Admit();
+
+        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+        Assert.True((await instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent))).Committed);
+    }
+
+    [Fact]
+    public Task Every_write_is_applied_exactly_once_over_10_random_losses() => LoseRandomlyAsync(losses: 10);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Every_write_is_applied_exactly_once_over_100_random_losses() => LoseRandomlyAsync(losses: 100);
+
+    private async Task LoseRandomlyAsync(int losses)
+    {
+        int seed = Seeds.Draw(output.WriteLine);
+        var random = new Random(seed);
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
+        var all = new List<CommitResult>();
+
+        for (int i = 0; i < losses; i++)
+        {
+            Func<Task?, Task> lose = Losses.Arrange(instance, (Loss)random.Next(3));
+            Task<CommitResult[]> units = Task.WhenAll(
+                Enumerable
+                    .Range(0, random.Next(1, 30))
+                    .Select(_ =>
+                        instance.CommitAsync(new AtomicWrite("p").Create($"/p/{Guid.NewGuid():N}", default, CreateMode.Persistent))
+                    )
+            );
+            await lose(null);
+            all.AddRange(await Eventually.CompletesAsync("the writes complete", units));
+        }
+
+        NodeChildren children = (await instance.Direct.GetChildrenAsync("/p"))!;
+        Assert.True(all.TrueForAll(result => result.Committed), $"seed {seed}");
+        Assert.Equal(children.Names.Count, all.Count);
+    }
+
+    private static async Task CutOffAsync(TestInstance instance)
+    {
+        await ReconnectAsync(instance);
+        instance.Proxy.Refuse();
+        instance.Proxy.Cut();
+        await Eventually.TrueAsync("it is disconnected", () => instance.Sessions.Current.Status.State != SessionState.Connected);
+    }
+
+    /// <summary>Lets the instance reconnect, and waits until its pipeline has resolved all earlier batches.</summary>
+    private static async Task ReconnectAsync(TestInstance instance)
+    {
+        instance.Proxy.Admit();
+        await Eventually.TrueAsync("the pipeline works", async () =>
+        {
+            try
+            {
+                return (await instance.CommitAsync(new AtomicWrite("/").Check("/", -1))).Committed;
+            }
+            catch (CoordinationException)
+            {
+                return false;
+            }
+        });
+    }
+}

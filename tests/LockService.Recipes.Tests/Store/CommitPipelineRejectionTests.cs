@@ -1,0 +1,122 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>The commit pipeline when ZooKeeper rejects writes, for example because of an ACL.</summary>
+public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    /// <summary>Well below the request deadline, which is 20 s in these tests.</summary>
+    private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(10);
+
+    [Fact]
+    public async Task Rejected_write_that_is_alone_in_its_batch_is_not_resent()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await CloseAsync(instance, "/closed");
+        await instance.CommitAsync(Creation("/warm"));
+        int before = Multis(instance);
+
+        CommitResult refused = await Eventually.CompletesAsync("the write completes", instance.CommitAsync(Creation("/closed/n")), s_soon);
+
+        Assert.Equal((ErrorCode.NoAuth, 0), (refused.Error, refused.FailedIndex));
+        Assert.True((await instance.CommitAsync(Creation("/next"))).Committed);
+        // One transaction for the rejected write and one for the next. An emptied batch is not sent again.
+        Assert.Equal(2, Multis(instance) - before);
+    }
+
+    [Fact]
+    public async Task Other_writes_in_the_batch_of_a_rejected_write_are_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await CloseAsync(instance, "/closed");
+        await instance.CommitAsync(Creation("/warm"));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(Creation("/first"));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+
+        Task<CommitResult>[] units = [.. ((string[])["/a", "/closed/n", "/b"]).Select(path => instance.CommitAsync(Creation(path)))];
+        instance.Proxy.Resume();
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll([first, .. units]), s_soon);
+
+        Assert.Equal([ErrorCode.Ok, ErrorCode.Ok, ErrorCode.NoAuth, ErrorCode.Ok], results.Select(result => result.Error));
+    }
+
+    [Fact]
+    public async Task Many_conflicting_writes_in_a_batch_do_not_cost_one_round_trip_each()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        foreach (string path in (string[])["/changed", "/parent", "/parent/child", "/open"])
+        {
+            await instance.Direct.CreateAsync(path);
+        }
+
+        await instance.Direct.SetDataAsync("/changed", default, 0);
+        await instance.CommitAsync(Creation("/warm"));
+        int before = Multis(instance);
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(Creation("/first"));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+
+        (AtomicWrite Unit, ErrorCode Error, int FailedIndex)[] units =
+        [
+            (New().SetData("/changed", default, 0), ErrorCode.BadVersion, 0),
+            (New().Create("/new", default, CreateMode.Persistent), ErrorCode.Ok, -1),
+            (New().Check("/open", 0).Create("/parent", default, CreateMode.Persistent), ErrorCode.NodeExists, 1),
+            (New().Check("/changed", 1).Create("/missing/child", default, CreateMode.Persistent), ErrorCode.NoNode, 1),
+            (New().Create("/new/child", default, CreateMode.Persistent).Delete("/missing", -1), ErrorCode.NoNode, 1),
+            (New().Delete("/parent/child", 0).Delete("/parent", 0), ErrorCode.Ok, -1),
+            (New().Create("/open/a", default, CreateMode.Persistent).Check("/changed", 0), ErrorCode.BadVersion, 1),
+            (New().SetData("/open", default, 0).Check("/open", 1), ErrorCode.Ok, -1),
+            .. Enumerable
+                .Range(0, 40)
+                .Select(i =>
+                    (
+                        i % 2 == 0 ? New().Create($"/missing/{i}", default, CreateMode.Persistent) : New().Delete($"/{i}", 3),
+                        ErrorCode.NoNode,
+                        0
+                    )
+                ),
+        ];
+        Task<CommitResult>[] answers = [.. units.Select(one => instance.CommitAsync(one.Unit))];
+        instance.Proxy.Resume();
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(answers), s_soon);
+        await first;
+
+        Assert.Equal(units.Select(one => (one.Error, one.FailedIndex)), results.Select(result => (result.Error, result.FailedIndex)));
+        // The transactions: the first write, a failure, a failure with prefetch, a failure that the prefetch could not predict, and the
+        // commit.
+        Assert.InRange(Multis(instance) - before, 4, 5);
+
+        static AtomicWrite New() => new("/r");
+    }
+
+    [Fact]
+    public async Task Pipeline_that_may_not_create_its_sequence_znode_fails_at_once_and_recovers_later()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await CloseAsync(instance, "/lockservice/commit");
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Eventually.CompletesAsync("the write completes", instance.CommitAsync(Creation("/a")), s_soon)
+        );
+
+        await instance.Direct.SetAclAsync("/lockservice/commit", Acl.Open, -1);
+        Assert.True((await instance.CommitAsync(Creation("/b"))).Committed);
+        Assert.Null(await instance.Direct.ExistsAsync("/a"));
+    }
+
+    private static async Task CloseAsync(TestInstance instance, string path) =>
+        await instance.Direct.CreateAsync(
+            path,
+            default,
+            CreateMode.Persistent,
+            [new Acl(Permissions.Read | Permissions.Admin, "world", "anyone")]
+        );
+
+    private static AtomicWrite Creation(string path) => new AtomicWrite(path).Create(path, default, CreateMode.Persistent);
+
+    private static int Multis(TestInstance instance) => instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi);
+}

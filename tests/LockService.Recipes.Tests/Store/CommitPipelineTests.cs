@@ -1,0 +1,183 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>The commit pipeline without faults.</summary>
+public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    [Fact]
+    public async Task Result_carries_the_zxid_of_the_transaction()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        CommitResult result = await instance.CommitAsync(
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Create("/a/n", default, CreateMode.Persistent)
+        );
+
+        Stat? node = await instance.Direct.ExistsAsync("/a/n");
+        Assert.Equal(node?.CreatedZxid, result.Zxid);
+    }
+
+    [Fact]
+    public async Task Writes_that_arrive_during_a_batch_share_the_next_transaction()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+
+        Task<CommitResult>[] others =
+        [
+            .. Enumerable
+                .Range(0, 20)
+                .Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent))),
+        ];
+        instance.Proxy.Resume();
+
+        long[] zxids = [.. (await Task.WhenAll(others)).Select(result => result.Zxid)];
+        Assert.Single(zxids.Distinct());
+        Assert.NotEqual((await first).Zxid, zxids[0]);
+    }
+
+    [Fact]
+    public async Task Rejected_write_gets_its_error_and_the_others_are_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Direct.CreateAsync("/taken");
+
+        Task<CommitResult>[] units =
+        [
+            instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent)),
+            instance.CommitAsync(
+                new AtomicWrite("b").Create("/b", default, CreateMode.Persistent).Create("/taken", default, CreateMode.Persistent)
+            ),
+            instance.CommitAsync(new AtomicWrite("c").Create("/c", default, CreateMode.Persistent)),
+        ];
+        CommitResult[] results = await Task.WhenAll(units);
+
+        Assert.Equal([true, false, true], results.Select(result => result.Committed));
+        Assert.Equal((ErrorCode.NodeExists, 1), (results[1].Error, results[1].FailedIndex));
+        Assert.Null(await instance.Direct.ExistsAsync("/b"));
+        Assert.NotNull(await instance.Direct.ExistsAsync("/c"));
+    }
+
+    [Fact]
+    public async Task Unconditional_operation_of_a_part_succeeds_at_any_znode_version()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Direct.CreateAsync("/touched");
+        await instance.Direct.SetDataAsync("/touched", default, version: 0);
+        var part = new Touching();
+
+        CommitResult result = await instance.CommitAsync(
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Add(part, new WriteOperation.SetData("/touched", default, -1))
+        );
+
+        Assert.True(result.Committed);
+        Assert.True(part.IsDone);
+        Assert.Equal(2, (await instance.Direct.ExistsAsync("/touched"))!.Value.Version);
+    }
+
+    [Fact]
+    public async Task Two_thousand_concurrent_writes_are_all_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        CommitResult[] results = await Task.WhenAll(
+            Enumerable
+                .Range(0, 2_000)
+                .Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent)))
+        );
+
+        Assert.All(results, result => Assert.True(result.Committed));
+    }
+
+    [Fact]
+    public async Task Oversized_write_fails_without_affecting_other_writes()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        Task<CommitResult> large = instance.CommitAsync(
+            new AtomicWrite("large").Create("/large", new byte[2_000_000], CreateMode.Persistent)
+        );
+        Task<CommitResult> small = instance.CommitAsync(new AtomicWrite("small").Create("/small", default, CreateMode.Persistent));
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => large);
+        Assert.True((await small).Committed);
+    }
+
+    [Fact]
+    public async Task Write_cancelled_before_it_was_sent_is_never_applied()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult> second = instance.CommitAsync(
+            new AtomicWrite("second").Create("/second", default, CreateMode.Persistent),
+            leaving.Token
+        );
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        instance.Proxy.Resume();
+        await first;
+
+        await instance.CommitAsync(new AtomicWrite("third").Create("/third", default, CreateMode.Persistent));
+        Assert.Null(await instance.Direct.ExistsAsync("/second"));
+    }
+
+    [Fact]
+    public async Task Write_cancelled_after_it_was_sent_reports_a_late_commit()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        var unclaimed = new TaskCompletionSource<CommitResult>();
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult> unit = instance.CommitAsync(
+            new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/a", default, CreateMode.Persistent),
+            leaving.Token
+        );
+        await Eventually.TrueAsync("it is at the server", async () => await instance.Direct.ExistsAsync("/a") is not null);
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => unit);
+        instance.Proxy.Resume();
+
+        CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);
+        Assert.Equal((await instance.Direct.ExistsAsync("/a"))!.Value.CreatedZxid, result.Zxid);
+    }
+
+    [Fact]
+    public async Task Pipeline_continues_after_its_sequence_znode_was_deleted()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        NodeChildren? markers = await instance.Direct.GetChildrenAsync("/lockservice/commit");
+        await instance.Direct.DeleteAsync($"/lockservice/commit/{Assert.Single(markers!.Names)}");
+
+        CommitResult result = await instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent));
+
+        Assert.True(result.Committed);
+    }
+
+    [Fact]
+    public async Task Disposed_pipeline_deletes_its_sequence_znode()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+
+        await instance.Pipelines.DisposeAsync();
+
+        Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names);
+    }
+
+    private sealed class Touching : WritePart;
+}

@@ -1,0 +1,402 @@
+using LockService.Recipes.Barriers;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.RateLimits;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Transactions;
+using LockService.Simulation.Scenarios;
+using Xunit;
+using static LockService.Recipes.Tests.Store.Quotas.Accounts;
+
+namespace LockService.Recipes.Tests.Store.Quotas;
+
+/// <summary>
+/// One account stores as much as it can, and the others still have capacity. The store allows 1.1 MB of data and 1,644 names.
+/// </summary>
+public sealed class AccountShareTests
+{
+    private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
+    private static readonly AcquireOptions s_lock = new() { Owner = "me", Ttl = s_day };
+    private static readonly AcquireOptions s_largeLock = s_lock with
+    {
+        Metadata = new Dictionary<string, string> { ["m"] = new('x', 3_600) },
+    };
+    private static readonly byte[] s_body = Json(4_000);
+
+    [Theory]
+    [InlineData("counters")]
+    [InlineData("fences")]
+    [InlineData("rate limits")]
+    [InlineData("locks")]
+    [InlineData("lock metadata")]
+    [InlineData("minimum holds")]
+    [InlineData("lock delays")]
+    [InlineData("multi-locks")]
+    [InlineData("waiters")]
+    [InlineData("pools")]
+    [InlineData("election values")]
+    [InlineData("group members")]
+    [InlineData("group member updates")]
+    [InlineData("barrier participants")]
+    [InlineData("barrier results")]
+    [InlineData("once values")]
+    [InlineData("queues")]
+    [InlineData("messages")]
+    [InlineData("delayed messages")]
+    [InlineData("deduplication keys")]
+    [InlineData("dead letters")]
+    [InlineData("configuration keys")]
+    [InlineData("configuration history")]
+    [InlineData("transactions")]
+    [InlineData("transactions with a release")]
+    public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_store(string kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination[] instances = [Start(site), Start(site)];
+
+            QuotaExceededException rejection = await FillAsync(Greedy, i => StoreAsync(site, instances[i % 2], kind, i));
+
+            Assert.Matches("^(stored bytes|names of .*) of one principal$", rejection.What);
+            Assert.Equal("LockService:PrincipalSharePercent", rejection.Setting);
+            Assert.InRange(rejection.Used, rejection.Limit * 0.9, rejection.Limit * 1.25);
+            for (int i = 0; i < 10; i++)
+            {
+                Coordination instance = instances[i % 2];
+                await AsAsync(Modest, () => instance.Counters.IncrementAsync($"modest{i}", new IncrementOptions(), default));
+                await AsAsync(Modest, () => instance.Queues.EnqueueAsync("modest", [new NewMessage(s_body)], null, default));
+                await AsAsync(Modest, () => AcquireAsync(instance, $"modest{i}", s_lock));
+            }
+        });
+
+    [Fact]
+    public Task Instance_that_starts_later_knows_the_usage() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination first = Start(site);
+            await FillAsync(Greedy, i => StoreAsync(site, first, "messages", i));
+
+            Assert.NotNull(await TryAsync(Greedy, () => StoreAsync(site, Start(site), "messages", 0)));
+        });
+
+    [Fact]
+    public Task Account_at_its_share_can_use_and_delete_its_data_and_then_store_again() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            StoreAccount.Current = Greedy;
+            LockGrant lease = await AcquireAsync(instance, "held", s_largeLock);
+            await instance.Counters.IncrementAsync("old", new IncrementOptions(), default);
+            await FillAsync(Greedy, i => StoreAsync(site, instance, "messages", i));
+
+            Assert.Equal(2, (await instance.Counters.IncrementAsync("old", new IncrementOptions(), default)).Value);
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_day, null, default));
+            Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, null, default));
+            Assert.True(await instance.Locks.ReleaseAsync("held", lease.LeaseId, null));
+            await instance.Queues.RemoveAsync("q", StateCondition.None, null, default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            for (int i = 0; i < 50; i++)
+            {
+                await StoreAsync(site, instance, "messages", i);
+            }
+        });
+
+    [Fact]
+    public Task Locks_that_were_released_do_not_use_up_the_share() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            StoreAccount.Current = Greedy;
+
+            for (int i = 0; i < 1_000; i++)
+            {
+                LockGrant lease = await AcquireAsync(instance, $"l{i}", s_largeLock);
+                Assert.True(await instance.Locks.ReleaseAsync(lease.Name, lease.LeaseId, null));
+            }
+        });
+
+    [Fact]
+    public Task Rejected_account_does_not_fail_the_requests_that_share_its_write() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = Start(site, network);
+            AcquireOptions shared = s_largeLock with { Mode = LockMode.Shared };
+            LockGrant held = await AsAsync(Greedy, () => AcquireAsync(instance, "shared", shared));
+            await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
+            network.Latency = TimeSpan.FromMilliseconds(5);
+
+            // The first request keeps the writer busy, so that all the others are batched.
+            string[] accounts = [Modest, Greedy, Modest, Greedy, Modest];
+            Task<QuotaExceededException?>[] acquires =
+            [
+                .. accounts.Select(one => TryAsync(one, () => AcquireAsync(instance, "shared", shared))),
+            ];
+            Task<QuotaExceededException?>[] enqueues =
+            [
+                .. accounts.Select(one => TryAsync(one, () => StoreAsync(site, instance, "messages", 0))),
+            ];
+            Task<bool> release = AsAsync(Greedy, () => instance.Locks.ReleaseAsync("shared", held.LeaseId, null));
+
+            bool[] expected = [false, true, false, true, false];
+            Assert.Equal(expected, (await Task.WhenAll(acquires)).Select(rejection => rejection is not null));
+            Assert.Equal(expected, (await Task.WhenAll(enqueues)).Select(rejection => rejection is not null));
+            Assert.True(await release);
+        });
+
+    [Fact]
+    public Task Rejected_consumer_does_not_fail_the_consumers_that_share_its_write() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            // Results of an existing barrier may use the reserve, so they fill the share up to the limit that applies to deliveries.
+            await FillAsync(Greedy, i => StoreAsync(site, instance, "barrier results", i));
+            await AsAsync(Modest, () => instance.Queues.SetAsync("q", new QueueSettings(), StateCondition.None, null, default));
+            Task<IReadOnlyList<LeasedMessage>> greedy = DequeueAsync(Greedy, max: 20);
+            Task<IReadOnlyList<LeasedMessage>> modest = DequeueAsync(Modest, max: 1);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            NewMessage[] messages = [.. Enumerable.Repeat(new NewMessage(Json(1)), 21)];
+            await AsAsync(Modest, () => instance.Queues.EnqueueAsync("q", messages, null, default));
+
+            await Assert.ThrowsAsync<QuotaExceededException>(() => greedy);
+            Assert.Single(await modest);
+
+            Task<IReadOnlyList<LeasedMessage>> DequeueAsync(string account, int max) =>
+                AsAsync(account, () => instance.Queues.DequeueAsync("q", max, TimeSpan.FromSeconds(20), s_day, null, default));
+        });
+
+    [Fact]
+    public Task Waiter_is_granted_the_lock_after_its_account_has_reached_its_share() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            LockGrant held = await AsAsync(Modest, () => AcquireAsync(instance, "wanted", s_lock));
+            Task<LockGrant> waiter = AsAsync(Greedy, () =>
+                AcquireAsync(instance, "wanted", s_largeLock with { Wait = TimeSpan.FromMinutes(5) })
+            );
+            await FillAsync(Greedy, i => StoreAsync(site, instance, "lock metadata", i));
+
+            Assert.True(await AsAsync(Modest, () => instance.Locks.ReleaseAsync("wanted", held.LeaseId, null)));
+
+            Assert.Equal("wanted", (await waiter).Name);
+        });
+
+    [Fact]
+    public Task Write_is_charged_even_if_its_client_has_disconnected() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = Start(site, network);
+            await AsAsync(Greedy, () => instance.Groups.JoinAsync("g", new JoinOptions { Member = "first", Ttl = s_day }, default));
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            int cancelled = 0;
+
+            QuotaExceededException rejection = await FillAsync(Greedy, JoinAndDisconnectAsync, maxRequests: 1_000);
+
+            Assert.Equal("stored bytes of one principal", rejection.What);
+            Assert.InRange(cancelled, 10, 1_000);
+
+            // A join reads for one round trip of 20 ms and then writes for another.
+            async Task JoinAndDisconnectAsync(int i)
+            {
+                using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(30), site.Clock);
+                try
+                {
+                    await instance.Groups.JoinAsync(
+                        "g",
+                        new JoinOptions
+                        {
+                            Member = $"m{i}",
+                            Data = s_body,
+                            Ttl = s_day,
+                        },
+                        disconnect.Token
+                    );
+                }
+                catch (OperationCanceledException)
+                {
+                    cancelled++;
+                    await site.PassAsync(TimeSpan.FromMilliseconds(100));
+                }
+            }
+        });
+
+    private static Coordination Start(VirtualSite site, VirtualNetwork? network = null) =>
+        site.Start(options => options with { ZooKeeperMegabytes = 8 }, network);
+
+    private static async Task<LockGrant> AcquireAsync(Coordination instance, string name, AcquireOptions options) =>
+        Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync(name, options, default)).Grant;
+
+    private static Task<ConfigState?> PutAsync(Coordination instance, string key, byte[] value) =>
+        instance.Configuration.PutAsync(key, new NewConfig(value, "application/json", "me", null), StateCondition.None, null);
+
+    /// <summary>Starts a request that stays waiting, and throws if it is rejected.</summary>
+    private static async Task StartWaitingAsync(VirtualSite site, Task request)
+    {
+        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+        if (request.IsCompleted)
+        {
+            await request;
+            Assert.Fail("The request did not wait.");
+        }
+
+        // The end of the test drains the instance, which fails the request.
+        _ = request.ContinueWith(static done => done.Exception, TaskScheduler.Default);
+    }
+
+    private static async Task StoreAsync(VirtualSite site, Coordination instance, string kind, int i)
+    {
+        string name = $"n{i}";
+        TimeSpan wait = TimeSpan.FromMinutes(5);
+        switch (kind)
+        {
+            case "counters":
+                await instance.Counters.IncrementAsync(name, new IncrementOptions(), default);
+                break;
+            case "fences":
+                await instance.Fences.PassAsync(name, 1, null, default);
+                break;
+            case "rate limits":
+                await instance.RateLimits.TakeAsync(name, new TakeOptions { Limit = 1, Window = s_day }, null, default);
+                break;
+            case "locks":
+                await AcquireAsync(instance, name, s_lock);
+                break;
+            case "lock metadata":
+                await AcquireAsync(instance, name, s_largeLock);
+                break;
+            case "minimum holds":
+                LockGrant briefly = await AcquireAsync(instance, name, s_lock with { MinHold = TimeSpan.FromDays(31) });
+                await AsAsync(null, () => instance.Locks.ReleaseAsync(name, briefly.LeaseId, null));
+                break;
+            case "lock delays":
+                await AcquireAsync(instance, name, s_lock with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) });
+                await site.PassAsync(TimeSpan.FromMilliseconds(50));
+                break;
+            case "multi-locks":
+                await instance.MultiLocks.AcquireAsync(
+                    [new($"a{i}", LockMode.Exclusive), new($"b{i}", LockMode.Exclusive)],
+                    s_largeLock,
+                    default
+                );
+                break;
+            case "waiters":
+                await AsAsync(null, () => instance.Locks.AcquireAsync($"busy{i / 10}", s_lock, default));
+                await StartWaitingAsync(site, instance.Locks.AcquireAsync($"busy{i / 10}", s_largeLock with { Wait = wait }, default));
+                break;
+            case "pools":
+                // The expiry of the permit rewrites the pool's znode in the background, which must not end the charge.
+                string[] members = [.. Enumerable.Range(0, 50).Select(member => $"{member}{new string('x', 100)}")];
+                await instance.Semaphores.SetAsync(
+                    name,
+                    new SemaphoreSettings(members.Length, members),
+                    StateCondition.None,
+                    null,
+                    default
+                );
+                await instance.Semaphores.AcquireAsync(name, new PermitOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(1) }, default);
+                await site.PassAsync(TimeSpan.FromSeconds(2));
+                break;
+            case "election values":
+                var elected = (CampaignResult.Elected)
+                    await instance.Elections.CampaignAsync(name, new CampaignOptions { Candidate = "me", Ttl = s_day }, default);
+                await instance.Elections.ProclaimAsync(name, elected.Leadership.LeaseId, s_body, null, default);
+                break;
+            case "group members":
+                await instance.Groups.JoinAsync(
+                    "g",
+                    new JoinOptions
+                    {
+                        Member = name,
+                        Data = s_body,
+                        Ttl = s_day,
+                    },
+                    default
+                );
+                break;
+            case "group member updates":
+                MemberLease? member = await instance.Groups.JoinAsync("g", new JoinOptions { Member = name, Ttl = s_day }, default);
+                await instance.Groups.RenewAsync("g", member!.LeaseId, null, s_body, null, default);
+                break;
+            case "barrier participants":
+                var arrival = new ArriveOptions
+                {
+                    Participant = name,
+                    Parties = 20,
+                    Data = s_body,
+                    Wait = wait,
+                };
+                await StartWaitingAsync(site, instance.Barriers.ArriveAsync($"b{i / 10}", arrival, default));
+                break;
+            case "barrier results":
+                await instance.Barriers.ArriveAsync(
+                    "b",
+                    new ArriveOptions
+                    {
+                        Participant = "me",
+                        Parties = 1,
+                        Data = s_body,
+                    },
+                    default
+                );
+                break;
+            case "once values":
+                var loader = (OnceResult.Loader)await instance.Once.GetAsync(name, s_lock, default);
+                await instance.Once.PublishAsync(name, loader.Grant.LeaseId, s_body, TimeSpan.FromHours(1), null, default);
+                break;
+            case "queues":
+                await instance.Queues.SetAsync(name, new QueueSettings(), StateCondition.None, null, default);
+                break;
+            case "messages":
+                await instance.Queues.EnqueueAsync("q", [new NewMessage(s_body)], null, default);
+                break;
+            case "delayed messages":
+                await instance.Queues.EnqueueAsync("q", [new NewMessage(Json(1)) { Delay = s_day }], null, default);
+                break;
+            case "deduplication keys":
+                await instance.Queues.EnqueueAsync("q", [new NewMessage(Json(1)) { DeduplicationKey = name }], null, default);
+                await instance.Queues.AckAsync("q", [await DequeueAsync()], null, default);
+                break;
+            case "dead letters":
+                await instance.Queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1 }, StateCondition.None, null, default);
+                await instance.Queues.EnqueueAsync("q", [new NewMessage(Json(1))], null, default);
+                await instance.Queues.NackAsync("q", [await DequeueAsync()], TimeSpan.Zero, null, default, new string('x', 1_000));
+                break;
+            case "configuration keys":
+                await PutAsync(instance, name, s_body);
+                break;
+            case "configuration history":
+                // Once a key has its full history, every version deletes one body and creates another.
+                await PutAsync(instance, $"k{i / 40}", i % 40 < 20 ? Json(1) : Json(10_000));
+                break;
+            case "transactions":
+                await instance.Transactions.RunAsync(
+                    [],
+                    [new TransactionOperation.Increment(name, new IncrementOptions())],
+                    [],
+                    null,
+                    default
+                );
+                break;
+            case "transactions with a release":
+                LockGrant lease = await AsAsync(null, () => AcquireAsync(instance, name, s_lock));
+                TransactionOperation[] operations =
+                [
+                    new TransactionOperation.Release(lease.LeaseId),
+                    new TransactionOperation.Enqueue("q", [new(s_body)]),
+                ];
+                await instance.Transactions.RunAsync([], operations, [], null, default);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(kind));
+        }
+
+        async Task<string> DequeueAsync() =>
+            Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_day, null, default)).LeaseId;
+    }
+}

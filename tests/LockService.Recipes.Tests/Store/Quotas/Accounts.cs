@@ -1,0 +1,50 @@
+using System.Text;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store.Quotas;
+
+/// <summary>Runs requests on behalf of an account, as the HTTP layer does for a principal.</summary>
+internal static class Accounts
+{
+    internal const string Greedy = "greedy";
+    internal const string Modest = "modest";
+
+    /// <summary>A JSON string of about the given size.</summary>
+    internal static byte[] Json(int bytes) => Encoding.ASCII.GetBytes($"\"{new string('x', bytes)}\"");
+
+    internal static async Task<T> AsAsync<T>(string? account, Func<Task<T>> request)
+    {
+        StoreAccount.Current = account;
+        return await request();
+    }
+
+    /// <returns>The rejection, or null if the request was applied.</returns>
+    internal static async Task<QuotaExceededException?> TryAsync(string? account, Func<Task> request)
+    {
+        StoreAccount.Current = account;
+        try
+        {
+            await request();
+            return null;
+        }
+        catch (QuotaExceededException e)
+        {
+            return e;
+        }
+    }
+
+    /// <summary>Repeats a request with the numbers 0, 1, 2, ... until a quota rejects it.</summary>
+    internal static async Task<QuotaExceededException> FillAsync(string? account, Func<int, Task> request, int maxRequests = 20_000)
+    {
+        for (int i = 0; i < maxRequests; i++)
+        {
+            if (await TryAsync(account, () => request(i)) is { } rejection)
+            {
+                return rejection;
+            }
+        }
+
+        Assert.Fail($"No quota rejected any of {maxRequests} requests.");
+        return null;
+    }
+}

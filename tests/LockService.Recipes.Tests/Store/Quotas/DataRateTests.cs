@@ -1,0 +1,143 @@
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Elections;
+using LockService.Recipes.Groups;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Transactions;
+using LockService.Simulation.Scenarios;
+using Xunit;
+using static LockService.Recipes.Tests.Store.Quotas.Accounts;
+
+namespace LockService.Recipes.Tests.Store.Quotas;
+
+/// <summary>The limit on bytes written per second, set to 1 MiB with a burst of 5 MiB. One account's share is half of that.</summary>
+public sealed class DataRateTests
+{
+    private const int Rate = 1024 * 1024;
+
+    private static readonly byte[] s_large = Json(200_000);
+    private static readonly byte[] s_medium = Json(4_000);
+    private static readonly AcquireOptions s_lock = new() { Owner = "me", Ttl = TimeSpan.FromHours(1) };
+
+    [Fact]
+    public Task Burst_is_rejected_and_succeeds_after_the_retry_delay() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            await EnqueueAsync(instance, Json(1));
+            int accepted = 0;
+
+            QuotaExceededException rejection = await FillAsync(null, i =>
+            {
+                accepted = i;
+                return EnqueueAsync(instance, s_large);
+            });
+
+            Assert.Equal(("bytes written per second", Rate), (rejection.What, rejection.Limit));
+            Assert.Equal("LockService:DataMegabytesPerSecond", rejection.Setting);
+            Assert.InRange(accepted, 26, 28);
+            await site.PassAsync(rejection.RetryAfter + TimeSpan.FromMilliseconds(1));
+            await EnqueueAsync(instance, s_large);
+        });
+
+    [Theory]
+    [InlineData("configuration")]
+    [InlineData("transaction with a release")]
+    [InlineData("transaction with an acknowledgement")]
+    [InlineData("election value")]
+    [InlineData("group member")]
+    public Task Account_is_rejected_at_its_share_and_other_accounts_can_still_write(string kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            var elected = (CampaignResult.Elected)await instance.Elections.CampaignAsync("e", new() { Candidate = "me" }, default);
+            for (int i = 0; i < ConfigKey.MaxVersions; i++)
+            {
+                await PutAsync(instance, Json(1));
+            }
+
+            QuotaExceededException rejection = await FillAsync(Greedy, _ => WriteAsync(instance, kind, elected.Leadership.LeaseId), 2_000);
+
+            Assert.Equal(("bytes written per second by one principal", Rate / 2), (rejection.What, rejection.Limit));
+            for (int i = 0; i < 10; i++)
+            {
+                await TryAsync(Greedy, () => WriteAsync(instance, kind, elected.Leadership.LeaseId));
+                await AsAsync(Modest, () => EnqueueAsync(instance, s_large));
+            }
+        });
+
+    [Fact]
+    public Task Renewals_are_never_rejected_and_leave_only_a_bounded_debt_to_their_own_account() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            StoreAccount.Current = Greedy;
+            AcquireOptions options = s_lock with { Metadata = new Dictionary<string, string> { ["m"] = new('x', 4_000) } };
+            LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
+
+            // About 9 MB, which the account's share would take 18 s to pay off.
+            for (int i = 0; i < 3_000; i++)
+            {
+                Assert.NotNull(await instance.Locks.RenewAsync("l", lease.LeaseId, null, null, default));
+            }
+
+            QuotaExceededException? rejection = await TryAsync(Greedy, () => EnqueueAsync(instance, s_large));
+            Assert.InRange(rejection!.RetryAfter, TimeSpan.Zero, TimeSpan.FromSeconds(2.5));
+            await EnqueueAsync(instance, Json(100));
+            await AsAsync(Modest, () => EnqueueAsync(instance, s_large));
+        });
+
+    [Fact]
+    public Task Write_larger_than_the_burst_passes_once_and_delays_only_its_own_account() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = Start(site);
+            byte[] incompressible = new byte[6 * Rate];
+            new Random(1).NextBytes(incompressible);
+
+            await AsAsync(Greedy, () => PutAsync(instance, incompressible));
+
+            Assert.NotNull(await TryAsync(Greedy, () => EnqueueAsync(instance, s_large)));
+            await AsAsync(Modest, () => EnqueueAsync(instance, s_large));
+        });
+
+    private static Coordination Start(VirtualSite site) => site.Start(options => options with { DataMegabytesPerSecond = 1 });
+
+    private static Task<IReadOnlyList<string>> EnqueueAsync(Coordination instance, byte[] body) =>
+        instance.Queues.EnqueueAsync("q", [new NewMessage(body)], null, default);
+
+    private static Task<ConfigState?> PutAsync(Coordination instance, byte[] value) =>
+        instance.Configuration.PutAsync("k", new NewConfig(value, "application/octet-stream", "me", null), StateCondition.None, null);
+
+    /// <summary>Each of these writes deletes at least as many znodes as it creates.</summary>
+    private static async Task WriteAsync(Coordination instance, string kind, string leadership)
+    {
+        var enqueue = new TransactionOperation.Enqueue("q", [new NewMessage(s_large)]);
+        switch (kind)
+        {
+            case "configuration":
+                await PutAsync(instance, s_large);
+                break;
+            case "transaction with a release":
+                LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync($"{Guid.NewGuid():n}", s_lock, default));
+                await instance.Transactions.RunAsync([], [new TransactionOperation.Release(lease.LeaseId), enqueue], [], null, default);
+                break;
+            case "transaction with an acknowledgement":
+                await instance.Queues.EnqueueAsync("in", [new NewMessage(Json(1))], null, default);
+                LeasedMessage message = (await instance.Queues.DequeueAsync("in", 1, TimeSpan.Zero, s_lock.Ttl, null, default))[0];
+                await instance.Transactions.RunAsync(
+                    [],
+                    [new TransactionOperation.Ack("in", [message.LeaseId]), enqueue],
+                    [],
+                    null,
+                    default
+                );
+                break;
+            case "election value":
+                await instance.Elections.ProclaimAsync("e", leadership, s_medium, null, default);
+                break;
+            default:
+                await instance.Groups.JoinAsync("g", new JoinOptions { Member = "me", Data = s_medium }, default);
+                break;
+        }
+    }
+}

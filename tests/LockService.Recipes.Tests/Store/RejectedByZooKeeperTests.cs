@@ -1,0 +1,157 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Locks;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>
+/// When ZooKeeper rejects a request for an unrelated reason such as a changed ACL, the call fails at once as unavailable and changes
+/// nothing.
+/// </summary>
+public sealed class RejectedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    private const string Directory = "/lockservice/locks/report";
+
+    private static readonly CancellationToken s_never = CancellationToken.None;
+    private static readonly AcquireOptions s_try = new() { Owner = "me" };
+    private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
+    private Instances _instances = null!;
+
+    public async Task InitializeAsync() => _instances = await Instances.OnAsync(zooKeeper);
+
+    public async Task DisposeAsync() => await _instances.DisposeAsync();
+
+    [Theory]
+    [InlineData(Permissions.Read, true)]
+    [InlineData(Permissions.Read, false)]
+    [InlineData(Permissions.None, false)]
+    public async Task Renewal_denied_by_an_ACL_is_not_reported_as_a_lost_lease(Permissions left, bool byTheGrantingInstance)
+    {
+        LockRecipe granting = _instances.Start().Locks;
+        LockRecipe renewing = byTheGrantingInstance ? granting : _instances.Start().Locks;
+        LockGrant grant = await Instances.GrantedAsync(granting.AcquireAsync("report", s_try, s_never));
+        string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
+        await AllowAsync(holder, left);
+
+        await IsUnavailableAsync(renewing.RenewAsync("report", grant.LeaseId, null, s_never));
+
+        await AllowAsync(holder, Permissions.All);
+        Assert.Equal(grant.FencingToken, (await renewing.RenewAsync("report", grant.LeaseId, null, s_never))?.FencingToken);
+    }
+
+    [Fact]
+    public async Task Release_denied_by_an_ACL_is_not_reported_as_a_lost_lease()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        await AllowAsync(Directory, Permissions.Read | Permissions.Create);
+
+        await IsUnavailableAsync(locks.ReleaseAsync("report", grant.LeaseId));
+
+        await AllowAsync(Directory, Permissions.All);
+        Assert.True(await locks.ReleaseAsync("report", grant.LeaseId));
+    }
+
+    [Fact]
+    public async Task Retried_acquire_whose_lease_is_unreadable_is_not_reported_as_ended()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
+        string holder = $"{Directory}/{Assert.Single(await _instances.ContendersAsync("report"))}";
+        await AllowAsync(holder, Permissions.None);
+
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
+
+        await AllowAsync(holder, Permissions.All);
+        Assert.Equal(
+            grant.LeaseId,
+            (await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never))).LeaseId
+        );
+    }
+
+    [Fact]
+    public async Task Unreadable_lock_is_reported_as_unavailable_instead_of_free_or_held()
+    {
+        LockRecipe locks = _instances.Start().Locks;
+        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, s_never));
+        await AllowAsync(Directory, Permissions.Create | Permissions.Delete);
+
+        await IsUnavailableAsync(locks.GetAsync("report", s_never));
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_try, s_never));
+        await IsUnavailableAsync(locks.AcquireAsync("report", s_wait, s_never));
+
+        await AllowAsync(Directory, Permissions.All);
+        Assert.Equal(grant.FencingToken, Assert.Single((await locks.GetAsync("report", s_never)).Holders).FencingToken);
+        await _instances.QueueIsAsync("report", 1);
+    }
+
+    [Theory]
+    [InlineData("acquire")]
+    [InlineData("wait")]
+    [InlineData("renew")]
+    [InlineData("release")]
+    [InlineData("increment")]
+    [InlineData("set")]
+    [InlineData("remove")]
+    public async Task Keyed_write_whose_record_is_denied_fails_at_once_and_is_not_applied(string verb)
+    {
+        Coordination instance = _instances.Start();
+        LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, s_never));
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, s_never);
+        KeyedRequest key = Key("k", scope: verb);
+        string shard = $"/lockservice/idempotency/{key.Shard}";
+        if (await _instances.Observer.ExistsAsync(shard) is null)
+        {
+            await _instances.Observer.CreateAsync(shard);
+        }
+
+        await AllowAsync(shard, Permissions.Read);
+        await IsUnavailableAsync(
+            verb switch
+            {
+                "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, s_never),
+                "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, s_never),
+                "renew" => instance.Locks.RenewAsync("report", grant.LeaseId, null, key, s_never),
+                "release" => instance.Locks.ReleaseAsync("report", grant.LeaseId, key),
+                "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never),
+                "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, s_never),
+                _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, s_never),
+            }
+        );
+
+        Assert.Equal(1, (await instance.Counters.GetAsync("c", s_never))!.Value);
+        await _instances.QueueIsAsync("report", 1);
+        await _instances.QueueIsAsync("free", 0);
+    }
+
+    [Fact]
+    public async Task Counter_denied_by_an_ACL_is_reported_as_unavailable_and_left_unchanged()
+    {
+        CounterRecipe counters = _instances.Start().Counters;
+        await counters.IncrementAsync("c", new IncrementOptions(), s_never);
+
+        await AllowAsync("/lockservice/counters/c", Permissions.None);
+        await IsUnavailableAsync(counters.GetAsync("c", s_never));
+        await IsUnavailableAsync(counters.IncrementAsync("c", new IncrementOptions(), s_never));
+        await IsUnavailableAsync(counters.RemoveAsync("c", StateCondition.None, s_never));
+
+        await AllowAsync("/lockservice/counters/c", Permissions.All);
+        Assert.Equal(1, (await counters.GetAsync("c", s_never))!.Value);
+    }
+
+    private static KeyedRequest Key(string key, string scope = "l") => IdempotentRequestsTests.Request(key, scope: scope);
+
+    private static async Task IsUnavailableAsync(Task call)
+    {
+        StoreUnavailableException told = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Eventually.CompletesAsync("the call completes", call, TimeSpan.FromSeconds(10))
+        );
+        Assert.Contains("NoAuth", told.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Restricts a znode to the given permissions. Admin is kept so that the test can restore them.</summary>
+    private async Task AllowAsync(string path, Permissions permissions) =>
+        await _instances.Observer.SetAclAsync(path, [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
+}

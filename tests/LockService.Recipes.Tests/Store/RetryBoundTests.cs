@@ -1,0 +1,80 @@
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Transactions;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>The checks that end retry loops which can no longer succeed.</summary>
+public sealed class RetryBoundTests
+{
+    [Fact]
+    public Task Write_whose_deadline_has_passed_is_not_sent() =>
+        Scenario.PlayAsync(async site =>
+        {
+            CommitPipelines pipelines = site.Start().Get<CommitPipelines>();
+            Deadline deadline = pipelines.NewDeadline();
+            await site.PassAsync(deadline.Remaining(site.Clock));
+            AtomicWrite write = new AtomicWrite("/late").Create("/late", default, CreateMode.Persistent);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));
+
+            Assert.Null(await site.Observer.ExistsAsync("/late"));
+        });
+
+    [Fact]
+    public Task Cleanup_is_retried_after_an_outage_but_not_after_unreadable_data() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using var cleanups = new BackgroundCleanups(() => true, site.Clock, new RecordingLogger<BackgroundCleanups>());
+            int attempts = 0;
+
+            cleanups.Run(() => ++attempts < 3 ? throw new StoreUnavailableException("outage") : throw new WrongKindException("unreadable"));
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            Assert.Equal((3, 0), (attempts, cleanups.Pending));
+        });
+
+    [Fact]
+    public Task Failing_cleanup_outlasts_an_outage_and_is_abandoned_once_it_has_failed_for_the_limit_while_connected() =>
+        Scenario.PlayAsync(async site =>
+        {
+            bool isConnected = false;
+            int abandoned = 0;
+            await using var cleanups = new BackgroundCleanups(() => isConnected, site.Clock, new RecordingLogger<BackgroundCleanups>());
+            cleanups.Run(() => throw new StoreUnavailableException("failure"), () => abandoned++);
+
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 1.1);
+            isConnected = true;
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.9);
+            Assert.Equal((1, 0), (cleanups.Pending, abandoned));
+
+            await site.PassAsync(BackgroundCleanups.RetryLimit * 0.2);
+            Assert.Equal((0, 1), (cleanups.Pending, abandoned));
+        });
+
+    [Fact]
+    public Task Read_only_transaction_pauses_between_attempts_until_its_deadline() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await site.Start()
+                .Configuration.PutAsync("key", new NewConfig("1"u8.ToArray(), "text/plain", "test", null), StateCondition.None, null);
+
+            // Without its body, the key looks as if it had been replaced during every attempt.
+            string body = Assert.Single((await site.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
+            await site.Observer.DeleteAsync($"/lockservice/bodies/{body}", -1);
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                instance.Transactions.RunAsync([], [new TransactionOperation.Read(ReadKind.Config, "key")], [], null, default)
+            );
+
+            Assert.InRange(network.Requests, 10, 1_000);
+        });
+}

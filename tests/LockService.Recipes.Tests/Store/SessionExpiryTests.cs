@@ -1,0 +1,140 @@
+using LockService.Recipes.Counters;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Tests.Queues;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>
+/// The ZooKeeper session expires during each of the five main calls, either before or after ZooKeeper applied the write. Polly resends the
+/// write on a new session, and the call takes effect exactly once. No call has an idempotency key.
+/// </summary>
+public sealed class SessionExpiryTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    private static readonly AcquireOptions s_ann = new() { Owner = "ann", Ttl = TimeSpan.FromMinutes(10) };
+
+    private readonly RecordingLogger<SessionExpiryTests> _pollyLog = new();
+    private TestInstance _instance = null!;
+
+    public static TheoryData<Loss> Expiries => [Loss.RequestAndSession, Loss.ReplyAndSession];
+
+    public async Task InitializeAsync() =>
+        _instance = await TestInstance.StartAsync(zookeeper.Server, await zookeeper.NewRootAsync(), logs: new PollyLogOnly(_pollyLog));
+
+    public async Task DisposeAsync() => await _instance.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Expiries))]
+    public async Task Acquire_grants_one_lease(Loss loss)
+    {
+        await AcquireAsync("other");
+
+        LockGrant grant = await ExpireSessionDuringAsync(loss, () => AcquireAsync("report"));
+
+        LockState state = await _instance.Locks.GetAsync("report", CancellationToken.None);
+        Assert.Equal(grant.FencingToken, Assert.Single(state.Holders).FencingToken);
+        Assert.Empty(state.Waiters);
+    }
+
+    [Theory]
+    [MemberData(nameof(Expiries))]
+    public async Task Renew_writes_the_lease_once(Loss loss)
+    {
+        LockGrant grant = await AcquireAsync("report");
+        Stat before = await LeaseStatAsync("report");
+
+        LockGrant? renewed = await ExpireSessionDuringAsync(loss, () =>
+            _instance.Locks.RenewAsync("report", grant.LeaseId, ttl: null, key: null, CancellationToken.None)
+        );
+
+        Assert.Equal(grant.FencingToken, renewed?.FencingToken);
+        Assert.Equal(before.Version + 1, (await LeaseStatAsync("report")).Version);
+    }
+
+    [Theory]
+    [MemberData(nameof(Expiries))]
+    public async Task Release_reports_success_and_frees_the_lock(Loss loss)
+    {
+        LockGrant grant = await AcquireAsync("report");
+
+        // A second execution would find the lease gone and return false.
+        Assert.True(await ExpireSessionDuringAsync(loss, () => _instance.Locks.ReleaseAsync("report", grant.LeaseId, key: null)));
+
+        Assert.Empty((await _instance.Locks.GetAsync("report", CancellationToken.None)).Holders);
+    }
+
+    [Theory]
+    [MemberData(nameof(Expiries))]
+    public async Task Increment_adds_once(Loss loss)
+    {
+        await IncrementAsync();
+
+        IncrementResult result = await ExpireSessionDuringAsync(loss, IncrementAsync);
+
+        Assert.Equal(2, result.Value);
+        Assert.Equal(2, (await _instance.Counters.GetAsync("orders", CancellationToken.None))?.Value);
+    }
+
+    [Theory]
+    [MemberData(nameof(Expiries))]
+    public async Task Enqueue_adds_one_message(Loss loss)
+    {
+        await EnqueueAsync(1);
+
+        await ExpireSessionDuringAsync(loss, () => EnqueueAsync(2));
+
+        IReadOnlyList<LeasedMessage> messages = await _instance.Queues.DequeueAsync(
+            "jobs",
+            10,
+            TimeSpan.Zero,
+            TimeSpan.FromMinutes(10),
+            CancellationToken.None
+        );
+        Assert.Equal([1, 2], messages.Select(QueueTests.Number));
+    }
+
+    private async Task<T> ExpireSessionDuringAsync<T>(Loss loss, Func<Task<T>> call)
+    {
+        long session = _instance.Sessions.Current.SessionId;
+        Func<Task?, Task> expire = Losses.Arrange(_instance, loss);
+
+        Task<T> pending = call();
+        await expire(null);
+        T result = await Eventually.CompletesAsync("the call completes on a new session", pending);
+
+        Assert.NotEqual(session, _instance.Sessions.Current.SessionId);
+        Assert.Contains(_pollyLog.Lines, line =>
+            line.Text.Contains("OnRetry", StringComparison.Ordinal) && line.Text.Contains("zookeeper-write", StringComparison.Ordinal)
+        );
+        return result;
+    }
+
+    private Task<LockGrant> AcquireAsync(string name) =>
+        Instances.GrantedAsync(_instance.Locks.AcquireAsync(name, s_ann, CancellationToken.None));
+
+    private Task<IncrementResult> IncrementAsync() =>
+        _instance.Counters.IncrementAsync("orders", new IncrementOptions(), CancellationToken.None);
+
+    private Task<IReadOnlyList<string>> EnqueueAsync(int body) =>
+        _instance.Queues.EnqueueAsync("jobs", QueueTests.Bodies(body), CancellationToken.None);
+
+    private async Task<Stat> LeaseStatAsync(string name)
+    {
+        string path = $"/lockservice/locks/{name}";
+        string lease = Assert.Single((await _instance.Direct.GetChildrenAsync(path))!.Names);
+        return (await _instance.Direct.ExistsAsync($"{path}/{lease}"))!.Value;
+    }
+
+    private sealed class PollyLogOnly(ILogger logger) : ILoggerFactory
+    {
+        public ILogger CreateLogger(string categoryName) => categoryName == "Polly" ? logger : NullLogger.Instance;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose() { }
+    }
+}

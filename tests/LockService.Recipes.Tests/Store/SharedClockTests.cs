@@ -1,0 +1,170 @@
+using System.Globalization;
+using System.Text;
+using LockService.Recipes.Store.Instances;
+using LockService.Recipes.Store.Sessions;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>The shared clock in virtual time, on a network with a round trip of 0.4 ms unless a test says otherwise.</summary>
+public sealed class SharedClockTests
+{
+    private const int ToleranceMs = 10;
+
+    [Fact]
+    public Task Clock_continues_from_the_stored_value_and_never_runs_faster_than_real_time() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination one = site.StartWithoutUpkeep();
+            SharedClock time = one.Get<SharedClock>();
+            await one.Get<SessionKeeper>().ConnectedAsync(default);
+            await site.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
+            TimeSpan begin = site.Now;
+            time.Start(() => true);
+            await time.KnownAsync(default);
+            long known = time.Now;
+
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+
+            Assert.InRange(known, 5_000_000, 5_000_000 + (site.Now - begin).TotalMilliseconds);
+            // The clock loses at most a millisecond per read.
+            Assert.InRange(time.Now, 5_059_900, 5_000_000 + (site.Now - begin).TotalMilliseconds);
+            string written = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
+            Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
+        });
+
+    [Fact]
+    public Task Instance_that_starts_while_none_is_elected_agrees_with_the_others() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination one = site.StartWithoutUpkeep();
+            await using Coordination late = site.StartWithoutUpkeep();
+            one.Get<SharedClock>().Start(() => false);
+            await one.Get<SharedClock>().KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromMinutes(1));
+
+            late.Get<SharedClock>().Start(() => true);
+            await late.Get<SharedClock>().KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            Assert.InRange(one.Get<SharedClock>().Now, 60_000, site.Now.TotalMilliseconds);
+            Assert.InRange(Math.Abs(one.Get<SharedClock>().Now - late.Get<SharedClock>().Now), 0, ToleranceMs);
+        });
+
+    [Fact]
+    public Task Clock_does_not_jump_when_a_partitioned_instance_returns() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination away = site.StartWithoutUpkeep(network: network);
+            away.Get<SharedClock>().Start(() => true);
+            await away.Get<SharedClock>().KnownAsync(default);
+            network.Refuse(TimeSpan.FromSeconds(20));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromSeconds(10));
+            await using Coordination other = site.StartWithoutUpkeep();
+            other.Get<SharedClock>().Start(() => false);
+            await other.Get<SharedClock>().KnownAsync(default);
+            long known = other.Get<SharedClock>().Now;
+
+            await site.PassAsync(TimeSpan.FromSeconds(20));
+
+            Assert.InRange(other.Get<SharedClock>().Now - known, 19_000, 20_000);
+            Assert.InRange(Math.Abs(other.Get<SharedClock>().Now - away.Get<SharedClock>().Now), 0, ToleranceMs);
+        });
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(400)]
+    [InlineData(700)]
+    public Task Instance_that_starts_between_two_ticks_is_not_behind_when_it_knows_the_time(int sinceTickMs) =>
+        Scenario.PlayAsync(async site =>
+        {
+            SharedClock running = site.Start().Get<SharedClock>();
+            await running.KnownAsync(default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(7_500 + sinceTickMs));
+
+            TimeSpan started = site.Now;
+            SharedClock newcomer = site.Start().Get<SharedClock>();
+            await newcomer.KnownAsync(default);
+
+            Assert.InRange(running.Now - newcomer.Now, -ToleranceMs, ToleranceMs);
+            Assert.InRange(site.Now - started, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+        });
+
+    [Fact]
+    public Task Delayed_reply_to_a_time_request_is_discarded() =>
+        Scenario.PlayAsync(async site =>
+        {
+            SharedClock running = site.Start().Get<SharedClock>();
+            await running.KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination newcomer = site.StartWithoutUpkeep(network: network);
+            await newcomer.Get<SessionKeeper>().ConnectedAsync(default);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+
+            network.StallAtNext(RequestKind.SetData, TimeSpan.FromMilliseconds(600));
+            newcomer.Get<SharedClock>().Start(() => false);
+            await newcomer.Get<SharedClock>().KnownAsync(default);
+
+            Assert.False(network.IsFaultWaiting);
+            Assert.InRange(running.Now - newcomer.Get<SharedClock>().Now, -ToleranceMs, ToleranceMs);
+        });
+
+    [Fact]
+    public Task Partitioned_instance_brackets_the_time_of_the_others() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            SharedClock partitioned = site.Start(network: network).Get<SharedClock>();
+            SharedClock connected = site.Start().Get<SharedClock>();
+            await Task.WhenAll(partitioned.KnownAsync(default), connected.KnownAsync(default));
+
+            network.Stall(TimeSpan.FromSeconds(5));
+            await site.PassAsync(TimeSpan.FromSeconds(4));
+
+            Assert.False(partitioned.IsKnown);
+            Assert.InRange(connected.Now, partitioned.Now, partitioned.Latest + ToleranceMs);
+        });
+
+    [Fact]
+    public Task Instances_know_the_time_as_soon_as_an_outage_of_all_of_them_ends() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            SharedClock[] clocks = [site.Start(network: network).Get<SharedClock>(), site.Start(network: network).Get<SharedClock>()];
+            await Task.WhenAll(clocks.Select(clock => clock.KnownAsync(default)));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            network.Stall(TimeSpan.FromSeconds(2.5));
+            await site.PassAsync(TimeSpan.FromSeconds(2.6));
+
+            Assert.All(clocks, clock => Assert.True(clock.IsKnown));
+            Assert.InRange(clocks[0].Now - clocks[1].Now, -ToleranceMs, ToleranceMs);
+        });
+
+    [Fact]
+    public Task Instance_on_a_slow_network_brackets_the_time_and_becomes_exact_when_the_network_recovers() =>
+        Scenario.PlayAsync(async site =>
+        {
+            SharedClock near = site.Start().Get<SharedClock>();
+            await near.KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(150);
+            SharedClock distant = site.Start(network: network).Get<SharedClock>();
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+
+            for (int i = 0; i < 100; i++)
+            {
+                Assert.True(distant.IsKnown);
+                Assert.InRange(near.Now, distant.Now, distant.Latest);
+                await site.PassAsync(TimeSpan.FromMilliseconds(100));
+            }
+
+            network.Latency = TimeSpan.FromMilliseconds(0.2);
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            Assert.InRange(distant.Latest - near.Now, -ToleranceMs, ToleranceMs);
+        });
+}

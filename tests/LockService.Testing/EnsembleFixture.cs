@@ -1,0 +1,16 @@
+using Xunit;
+
+namespace LockService.Testing;
+
+/// <summary>A three-server Apache ZooKeeper ensemble that several tests share.</summary>
+public sealed class EnsembleFixture : IAsyncLifetime
+{
+    /// <summary>The ensemble, which is serving before the first test starts.</summary>
+    public ZooKeeperEnsemble Ensemble { get; private set; } = null!;
+
+    /// <inheritdoc/>
+    public async Task InitializeAsync() => Ensemble = await ZooKeeperEnsemble.StartNewAsync();
+
+    /// <inheritdoc/>
+    public async Task DisposeAsync() => await Ensemble.DisposeAsync();
+}

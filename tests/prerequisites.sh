@@ -1,0 +1,114 @@
+#!/usr/bin/env bash
+# Installs what the integration tests need in addition to the .NET SDK. tests/run.sh calls it; it does nothing when all is present.
+#
+#   tests/prerequisites.sh [--deploy]     --deploy adds the container and Kubernetes tools
+#
+# Debian packages are installed system-wide, which needs root or sudo. Programs that Debian 12 lacks go into artifacts/.
+set -euo pipefail
+
+cd "$(dirname "$0")/.."
+artifacts=$PWD/artifacts
+
+# Each line names a Debian package and a command or file that shows it is present.
+packages='
+zookeeper                /usr/share/java/zookeeper.jar
+default-jdk-headless     javac
+libcurator-recipes-java  /usr/share/java/curator-recipes.jar
+python3-kazoo            /usr/lib/python3/dist-packages/kazoo
+python3-httpx            /usr/lib/python3/dist-packages/httpx
+python3-pytest           /usr/lib/python3/dist-packages/pytest
+python3-pip              /usr/lib/python3/dist-packages/pip
+mypy                     /usr/bin/mypy
+npm                      npm
+golang-go                go
+chromium                 chromium
+strace                   strace
+libfaketime              /usr/lib/*/faketime/libfaketimeMT.so.1
+prometheus               promtool
+redis-server             redis-server
+etcd-server              etcd
+etcd-client              etcdctl
+haproxy                  /usr/sbin/haproxy
+nginx-light              /usr/sbin/nginx
+systemd                  systemd-analyze
+openssl                  openssl
+curl                     curl
+perl                     perl
+shellcheck               shellcheck'
+
+deploy_packages='
+podman                   podman
+runc                     /usr/sbin/runc
+iptables                 /usr/sbin/iptables
+netavark                 /usr/lib/podman/netavark
+aardvark-dns             /usr/lib/podman/aardvark-dns
+mmdebstrap               mmdebstrap'
+
+# apt_get ARGUMENT...: runs apt-get, through $sudo if that is set, and prints its output only if it fails.
+apt_get() {
+  local output
+  if ! output=$(${sudo:-} env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=120 "$@" < /dev/null 2>&1); then
+    tail -n 20 <<< "$output" >&2
+    return 1
+  fi
+}
+
+install_packages() {
+  local package evidence missing=() sudo=
+  while read -r package evidence; do
+    if [[ -n $package ]] && ! command -v "$evidence" > /dev/null && ! compgen -G "/${evidence#/}" > /dev/null; then
+      missing+=("$package")
+    fi
+  done <<< "$1"
+  [[ ${#missing[@]} -gt 0 ]] || return 0
+
+  [[ $(id -u) -eq 0 ]] || sudo=sudo
+  echo "Installing Debian packages: ${missing[*]}"
+  if ! { command -v apt-get > /dev/null && apt_get update && apt_get install -y --no-install-recommends "${missing[@]}"; }; then
+    echo "The integration tests need Debian 12 or the dev container. As root, run: apt-get install ${missing[*]}" >&2
+    return 1
+  fi
+}
+
+# install_conda DIRECTORY PROGRAM PACKAGE...: installs conda-forge packages into artifacts/DIRECTORY, unless PROGRAM is already there.
+install_conda() {
+  local prefix=$artifacts/$1 program=$2
+  shift 2
+  [[ ! -x $prefix/bin/$program ]] || return 0
+  if ! micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$@" > /dev/null 2>&1; then
+    echo "Could not install $* from conda-forge. Is micromamba on the PATH?" >&2
+    return 1
+  fi
+}
+
+# Debian 12 has ZooKeeper 3.8.0, which can lose acknowledged transactions when a server dies soon after it has joined the ensemble
+# (ZOOKEEPER-4394, 4409, 4712 and 4925; all fixed by 3.9.4). The fault suite would report those losses, so this unpacks the newer jars
+# of Debian's testing suite into artifacts/zookeeper. They run with the libraries of Debian 12.
+fetch_zookeeper() (
+  [[ -z ${LOCKSERVICE_ZOOKEEPER_JARS:-} ]] && ! compgen -G "$artifacts/zookeeper/zookeeper-jute-*.jar" > /dev/null || return 0
+  work=$(mktemp -d) && trap 'rm -rf "$work"' EXIT && cd "$work" && mkdir -p lists/partial cache/archives/partial || return 1
+  archive=$(grep -rhoE 'https?://[^ ]+/debian/?( |$)' /etc/apt/sources.list /etc/apt/sources.list.d 2> /dev/null | head -n 1)
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive testing main" > sources.list
+  options=(-o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null -o Dir::State::Lists="$work/lists"
+    -o Dir::Cache="$work/cache" -o APT::Sandbox::User=root -o Acquire::Languages=none -o Acquire::Retries=2
+    -o Acquire::http::Timeout=30 -o Acquire::https::Timeout=30)
+  apt_get "${options[@]}" update && apt_get "${options[@]}" download libzookeeper-java \
+    && dpkg --compare-versions "$(dpkg-deb --field ./*.deb Version)" ge 3.9.4 && dpkg-deb --extract ./*.deb content \
+    && mkdir -p "$artifacts/zookeeper" && cp -L content/usr/share/java/zookeeper-{,jute-}[0-9]*.jar "$artifacts/zookeeper"
+)
+
+case ${1:-} in
+  '') install_packages "$packages" ;;
+  --deploy)
+    install_packages "$packages$deploy_packages"
+    install_conda deploy-tools kubectl \
+      kubernetes-client kubernetes-server etcd docker-compose syft "$(< deploy/site/requirements.txt)"
+    ;;
+  *) echo "Usage: tests/prerequisites.sh [--deploy]" >&2; exit 2 ;;
+esac
+
+# The rest is optional: tests/run.sh reports what it has to leave out.
+install_conda consul consul consul=1.7.3 || true
+install_conda helm helm kubernetes-helm || true
+install_conda actionlint actionlint actionlint || true
+fetch_zookeeper || echo "Could not download ZooKeeper 3.9.4 or later." >&2
