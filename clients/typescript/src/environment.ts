@@ -12,10 +12,19 @@ interface OperatingSystem {
   uptime(): number;
 }
 
+interface FileSystem {
+  readFileSync(path: string, encoding: "utf8"): string;
+}
+
+/** Loads a module of Node.js without an `import`, which browsers and bundlers could not resolve. Throws where it is unavailable. */
+function builtinModule<T>(name: string): T {
+  return (process as unknown as { getBuiltinModule(name: string): T }).getBuiltinModule(name);
+}
+
 /** Reads from `node:os`. Returns undefined where that module is unavailable. */
 export function fromOs<T>(read: (os: OperatingSystem) => T): T | undefined {
   try {
-    return read((process as unknown as { getBuiltinModule(name: string): OperatingSystem }).getBuiltinModule("node:os"));
+    return read(builtinModule("node:os"));
   } catch {
     return undefined;
   }
@@ -26,6 +35,21 @@ export function environmentVariable(name: string): string | undefined {
     return process?.env[name] || undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** `LOCKSERVICE_KEY`, or else the first line of the file named by `LOCKSERVICE_KEY_FILE`. Throws if that file cannot be read. */
+export function defaultKey(): string | undefined {
+  const key = environmentVariable("LOCKSERVICE_KEY");
+  const file = environmentVariable("LOCKSERVICE_KEY_FILE");
+  if (key !== undefined || file === undefined) {
+    return key;
+  }
+
+  try {
+    return builtinModule<FileSystem>("node:fs").readFileSync(file, "utf8").split("\n")[0];
+  } catch (cause) {
+    throw new Error(`Cannot read the API key from LOCKSERVICE_KEY_FILE: ${cause}`, { cause });
   }
 }
 

@@ -1,5 +1,5 @@
 import { checkCallback, checkDuration, checkOptions, checkString } from "./arguments.js";
-import { defaultOwner, environmentVariable } from "./environment.js";
+import { defaultKey, defaultOwner, environmentVariable } from "./environment.js";
 
 /** Receives the client's warnings. `console` and most logging libraries fit. */
 export interface Logger {
@@ -13,7 +13,7 @@ export interface ClientOptions {
    * Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
    */
   url?: string | URL | readonly (string | URL)[] | undefined;
-  /** An API key or bearer token. Default: `LOCKSERVICE_KEY`. */
+  /** An API key or bearer token. Default: `LOCKSERVICE_KEY`, or else the first line of the file named by `LOCKSERVICE_KEY_FILE`. */
   key?: string | undefined;
   /** How long a call is retried while the service is unavailable. A call with a longer `waitMs` is retried for that long. Default: 30,000. */
   retryTimeoutMs?: number;
@@ -42,7 +42,7 @@ export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
     throw new TypeError("url must contain at least one URL.");
   }
 
-  const key = checkString("key", options.key ?? environmentVariable("LOCKSERVICE_KEY") ?? "").trim();
+  const key = checkString("key", options.key ?? defaultKey() ?? "").trim();
   if (/[^ -~]/.test(key)) {
     throw new TypeError("key must consist of printable ASCII characters.");
   }

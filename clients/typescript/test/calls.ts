@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { Client, NotFound, OutcomeUnknown, RateLimited, ServiceError, Unauthorized, Unavailable } from "lockservice";
 import { counted, networkError, problem, script } from "./fakes.js";
@@ -106,6 +109,30 @@ export function testCalls(): void {
   test("429 is retried with retryTooManyRequests", async () => {
     const { fetch } = script(problem(429, "quota-exceeded", { retryAfterMs: 1 }), counted);
     assert.equal((await new Client({ fetch, retryTooManyRequests: true }).counters.increment("n")).value, 1n);
+  });
+
+  test("the API key comes from the option, or LOCKSERVICE_KEY, or the first line of LOCKSERVICE_KEY_FILE", async (context) => {
+    const directory = mkdtempSync(join(tmpdir(), "lockservice-key-"));
+    context.after(() => rmSync(directory, { recursive: true }));
+    const original = process.env;
+    context.after(() => (process.env = original));
+    const authorization = async (key?: string) => {
+      const { fetch, requests } = script(counted);
+      await new Client({ fetch, key }).counters.increment("n");
+      return requests[0]!.headers.get("Authorization");
+    };
+
+    const file = join(directory, "key");
+    writeFileSync(file, "from-file\r\nsecond line\n");
+    process.env = { LOCKSERVICE_KEY_FILE: file };
+    assert.equal(await authorization(), "Bearer from-file");
+
+    rmSync(file);
+    assert.throws(() => new Client(), /LOCKSERVICE_KEY_FILE.*ENOENT/);
+    assert.equal(await authorization("from-option"), "Bearer from-option");
+    process.env["LOCKSERVICE_KEY"] = "from-variable";
+    assert.equal(await authorization(), "Bearer from-variable");
+    assert.equal(await authorization("from-option"), "Bearer from-option");
   });
 
   test("the API key is sent as a bearer token and names are percent-encoded", async () => {
