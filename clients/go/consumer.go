@@ -21,7 +21,10 @@ const (
 	stoppingTimeout = 10 * time.Second
 )
 
-var errHandlerAborted = errors.New("the handler panicked or called runtime.Goexit")
+var (
+	errHandlerAborted    = errors.New("the handler panicked or called runtime.Goexit")
+	errLostWhileHandling = fmt.Errorf("the consumer lost the message's lease before its handler finished: %w", ErrLeaseLost)
+)
 
 // ConsumeOptions configures [Queue.Consume].
 type ConsumeOptions struct {
@@ -33,7 +36,8 @@ type ConsumeOptions struct {
 	// RetryDelay is the delay before a message is redelivered after its handler failed, up to 7 days. By default the queue's backoff
 	// applies, which is 0 unless it has been set with [Queue.Set].
 	RetryDelay time.Duration
-	// OnError is called when a handler fails or a message cannot be acknowledged. By default the error goes to the client's logger.
+	// OnError is called when a handler fails or loses its lease, and when an ack or nack fails. By default the error goes to the client's
+	// logger.
 	OnError func(err error, message *Message)
 }
 
@@ -41,12 +45,13 @@ type ConsumeOptions struct {
 // more messages, waits for the running handlers, and returns nil. It returns early on a permanent error, such as [ErrForbidden]. While
 // it is stopping, it retries each ack or nack for at most 10 s.
 //
-// A message is acknowledged if its handler returns nil. If the handler returns an error, the message is redelivered later. If it panics,
-// the message is returned to the queue and the panic continues. A message may also be redelivered after a crash, so make the handler
-// idempotent.
+// A message is acknowledged if its handler returns nil while the message's lease is held. If the handler returns an error, the message is
+// redelivered later. If it panics, the message is returned to the queue and the panic continues. A message may also be redelivered after
+// a crash, so make the handler idempotent.
 //
 // The handler's context has the values of ctx but does not end with it, so that a shutdown lets the handler finish. It ends with the cause
-// [ErrLeaseLost] if the message's lease is lost.
+// [ErrLeaseLost] if the message's lease is lost. The message is then redelivered even if the handler returns nil, and OnError receives
+// [ErrLeaseLost]. A handler that gives up early for any other reason, such as a shutdown, must return an error.
 func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Message) error, options ...*ConsumeOptions) error {
 	o := optionsOf(options)
 	o.Concurrency, o.Lease = orDefault(o.Concurrency, 1), orDefault(o.Lease, defaultMessageLease)
@@ -143,6 +148,11 @@ func (c *consumer) process(ctx context.Context, message *Message) {
 		<-c.busy
 	}()
 	failure = c.handle(message.lease.Context(withoutCancel{ctx}), message)
+	// A handler may react to its cancelled context by returning nil early. The service would still accept an ack during the last fifth of
+	// the lease, and the unfinished message would be lost.
+	if failure == nil && errors.Is(message.Check(), ErrLeaseLost) {
+		failure = errLostWhileHandling
+	}
 }
 
 func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure error) {

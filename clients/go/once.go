@@ -3,6 +3,7 @@ package lockservice
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -29,6 +30,9 @@ type OnceOptions struct {
 // Get unmarshals the cached JSON into the value that value points to. If there is none and no other client is computing it, Get calls
 // compute under a lease and stores the result. If compute fails, the next waiting client computes it. Get fails with [ErrNotLoaded] if
 // the Wait option elapses.
+//
+// The context of compute is that of [Lease.Context]. If it ends before compute returns, the result is not stored, and Get fails with
+// compute's own error, or else with [ErrLeaseLost], [ErrClosed] or the error of ctx.
 func (o *Once) Get(ctx context.Context, value any, compute func(context.Context) (any, error), options ...*OnceOptions) error {
 	settings := optionsOf(options)
 	// The TTL is sent only after compute has run, which is too late to report a mistake.
@@ -62,6 +66,11 @@ func (o *Once) Remove(ctx context.Context, reason string) error {
 
 func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.Context) (any, error), ttl time.Duration) (json.RawMessage, error) {
 	computed, err := compute(lease.Context(ctx))
+	// The function may react to its cancelled context by returning a partial value, which the service would still accept during the last
+	// fifth of the lease. If ctx has ended instead, the request below is not sent.
+	if ended := lease.Check(); ended != nil && (err == nil || errors.Is(err, context.Canceled)) {
+		err = ended
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -201,6 +201,30 @@ func TestOnceComputesValueOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestOnceDoesNotPublishAfterLeaseLossOrCancellation(t *testing.T) {
+	t.Parallel()
+	once := client.Once("unfinished")
+	var value string
+	expectError(t, once.Get(ctx, &value, func(work context.Context) (any, error) {
+		lockservice.LoseLease(work)
+		return "partial", nil
+	}), lockservice.ErrLeaseLost)
+	expectError(t, once.Get(ctx, &value, func(work context.Context) (any, error) {
+		lockservice.LoseLease(work)
+		return nil, work.Err()
+	}), lockservice.ErrLeaseLost)
+	computing, cancel := context.WithCancel(ctx)
+	defer cancel()
+	expectError(t, once.Get(computing, &value, func(context.Context) (any, error) {
+		cancel()
+		return "partial", nil
+	}), context.Canceled)
+	expectError(t, once.Get(ctx, &value, func(context.Context) (any, error) { return "complete", nil }), nil)
+	if value != "complete" {
+		t.Errorf("The cached value is %q.", value)
+	}
+}
+
 func TestFenceRejectsStaleToken(t *testing.T) {
 	t.Parallel()
 	fence := client.Fence("disk")

@@ -67,6 +67,25 @@ func TestMessageIsRedeliveredAfterHandlerFails(t *testing.T) {
 	}
 }
 
+func TestHandlerThatReturnsNilAfterLosingItsLeaseDoesNotAcknowledge(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("unfinished")
+	id := must(queue.Enqueue(ctx, 1))(t)
+	consuming, stop := context.WithCancel(ctx)
+	defer stop()
+	var failure error
+	expectError(t, queue.Consume(consuming, func(work context.Context, _ *lockservice.Message) error {
+		stop()
+		lockservice.LoseLease(work)
+		<-work.Done()
+		return nil
+	}, &lockservice.ConsumeOptions{Lease: time.Hour, OnError: func(err error, _ *lockservice.Message) { failure = err }}), nil)
+	if message := must(queue.Message(ctx, id))(t); message.State != "ready" {
+		t.Errorf("The message was not returned: %+v", message)
+	}
+	expectError(t, failure, lockservice.ErrLeaseLost)
+}
+
 func TestMessageLeaseIsExtendedWhileHandlerRuns(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("long")

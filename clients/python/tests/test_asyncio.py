@@ -1,6 +1,7 @@
 """Behaviour that is specific to AsyncClient."""
 
 import asyncio
+import contextlib
 import math
 
 import anyio
@@ -185,6 +186,46 @@ async def test_first_cancellation_drains_the_consumer_and_second_returns_its_mes
     with Client(service.url) as observer:
         states = [message.state for message in observer.queue(queue.name).messages()]
     assert states == ([] if cancellations == 1 else ["ready"])
+
+
+@async_test
+async def test_handler_that_returns_after_losing_its_lease_does_not_acknowledge(service: LocalService) -> None:
+    stop = asyncio.Event()
+
+    async def handle(message: Message) -> None:
+        stop.set()
+        message.lost.set()  # As after failed renewals, the service would still accept an ack.
+
+    async with AsyncClient(service.url) as client:
+        queue = client.queue("async-unfinished")
+        message_id = await queue.enqueue("x")
+        await queue.consume(handle, lease=3600, stop=stop)
+        assert (await queue.message(message_id)).state == "ready"
+
+
+def test_handler_that_swallows_the_cancellation_of_all_tasks_does_not_acknowledge(
+    client: Client, service: LocalService
+) -> None:
+    queue = client.queue("all-cancelled")
+    message_id = queue.enqueue("x")
+    started = asyncio.Event()
+
+    async def handle(message: Message) -> None:
+        started.set()
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.Event().wait()
+
+    async def consume() -> None:
+        async with AsyncClient(service.url) as async_client:
+            await async_client.queue(queue.name).consume(handle, lease=3600)
+
+    async def exit_while_consuming() -> None:
+        consumer = asyncio.create_task(consume())
+        await asyncio.wait_for(started.wait(), TIMEOUT)
+        assert not consumer.done()
+
+    asyncio.run(exit_while_consuming())  # It cancels all remaining tasks.
+    assert queue.message(message_id).state == "ready"
 
 
 @async_test

@@ -7,6 +7,7 @@ import pytest
 from lockservice import (
     Client,
     CounterOutOfRange,
+    LeaseLost,
     NoPermits,
     NotElected,
     NotFound,
@@ -127,6 +128,14 @@ def test_once_has_one_loader(client: Client) -> None:
         turn.publish([1, 2])
     with client.once("value") as turn:
         assert (turn.is_loader, turn.value) == (False, [1, 2])
+
+
+def test_once_does_not_publish_after_its_lease_was_lost(client: Client) -> None:
+    with pytest.raises(LeaseLost), client.once("unfinished") as turn:
+        turn.lost.set()  # As after failed renewals, the service would still accept the value.
+        turn.publish("partial")
+    with client.once("unfinished") as turn:
+        assert turn.is_loader
 
 
 def test_fence_rejects_stale_token(client: Client) -> None:

@@ -135,6 +135,18 @@ def test_handler_that_returns_a_coroutine_does_not_acknowledge(client: Client) -
     assert queue.message(message_id).state in ("ready", "delayed")
 
 
+def test_handler_that_returns_after_losing_its_lease_does_not_acknowledge(client: Client) -> None:
+    queue, stop = client.queue("unfinished"), threading.Event()
+    message_id = queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        stop.set()
+        message.lost.set()  # As after failed renewals, the service would still accept an ack.
+
+    queue.consume(handle, lease=3600, stop=stop)
+    assert queue.message(message_id).state == "ready"
+
+
 def test_message_lease_is_renewed_while_its_handler_runs(client: Client) -> None:
     queue, stop = client.queue("slow"), threading.Event()
     queue.enqueue("x")

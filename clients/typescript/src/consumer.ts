@@ -24,7 +24,10 @@ const MAX_REASON_LENGTH = 1_000;
 /** A delivered message. Its secret `leaseId` is omitted when the message is logged, serialized or spread. */
 export type Message<T> = Schemas["MessageReply"] & { body: T };
 
-/** Processes one message. `lease.signal` is aborted if the message's lease is lost, after which another consumer may receive it. */
+/**
+ * Processes one message. `lease.signal` is aborted if the message's lease is lost. The message is then not acknowledged, even if the
+ * handler returns normally, and another consumer may receive it. Stopping the consumer does not abort `lease.signal`.
+ */
 export type Handler<T> = (message: Message<T>, lease: Omit<Held, "fencingToken">) => unknown;
 
 export interface ConsumeOptions {
@@ -36,7 +39,7 @@ export interface ConsumeOptions {
   retryDelayMs?: number;
   /** Stops the consumer gracefully: it takes no more messages and waits for the running handlers. */
   signal?: AbortSignal;
-  /** Called when a handler fails or a message cannot be acknowledged. By default the error goes to the client's logger. */
+  /** Called when a handler fails or loses its lease, and when an ack or nack fails. By default the error goes to the client's logger. */
   onError?: (error: unknown, message: Schemas["MessageReply"]) => void;
 }
 
@@ -154,6 +157,9 @@ export class Consumer<T> {
     let settlement = this.#post("ack", { leaseIds: [leaseId] });
     try {
       checkCompleted("The handler", await this.#handler(message, lease));
+      // A handler may react to its aborted signal by returning early. The service would still accept an ack during the lease's margin,
+      // and the unfinished message would be lost.
+      lease.check();
     } catch (error) {
       void this.#report(error, message);
       const reason = [...describe(error)].slice(0, MAX_REASON_LENGTH).join("");

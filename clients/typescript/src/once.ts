@@ -12,7 +12,7 @@ export interface OnceOptions {
   leaseMs?: number;
   /** How long to wait for another client that is computing the value. Default: 10,000. */
   waitMs?: number;
-  /** Cancels the wait. */
+  /** Cancels the wait. If it is aborted while `compute` runs, the call waits for `compute`, discards the value and rejects. */
   signal?: AbortSignal;
 }
 
@@ -29,7 +29,10 @@ export class Once {
     this.#owner = owner;
   }
 
-  /** Returns the cached value, or computes and stores it under a lease. If `compute` throws, the next waiting client computes it. */
+  /**
+   * Returns the cached value, or computes and stores it under a lease. If `compute` throws, the next waiting client computes it.
+   * @throws LeaseLost if the lease was lost before `compute` returned. Its value is not stored.
+   */
   async get<T>(name: string, compute: (lease: Lease) => Promise<T> | T, options: OnceOptions = {}): Promise<T> {
     checkCallback("compute", compute);
     const { ttlMs, leaseMs, waitMs = 10_000, signal } = checkFields(options, ONCE);
@@ -42,6 +45,9 @@ export class Once {
 
     return this.#leases.run(lease, async () => {
       const value = checkCompleted("compute", await compute(lease));
+      // After either signal, `compute` may have returned early with a partial value, which the service could still accept.
+      lease.check();
+      signal?.throwIfAborted();
       await this.#leases.sendAsHolder(lease, { method: "PUT", path, body: { value, ttlMs } });
       this.#leases.forget(lease);
       return value;

@@ -39,8 +39,8 @@ export class Queues {
 
   /**
    * Runs `handler` for each message, and retries through outages. A message is acknowledged when its handler has returned, or its promise
-   * has resolved. If the handler throws, the message is redelivered later. It may also be redelivered after a crash, so make the handler
-   * idempotent.
+   * has resolved, while the message's lease is held. If the handler throws or the lease was lost, the message is redelivered later. It may
+   * also be redelivered after a crash, so make the handler idempotent. A handler that gives up early, as on a shutdown, must throw.
    *
    * Resolves after `options.signal` is aborted or the client is closed, once the running handlers have finished. Rejects on a permanent
    * error, such as `Forbidden`. While it is stopping, it retries each ack or nack for at most 10 s.

@@ -27,6 +27,14 @@ export const networkError = () => {
 
 export const granted = () => Response.json({ name: "n", leaseId: "secret-lease", fencingToken: 1, ttlMs: 3_600_000, waitedMs: 0 });
 
+/**
+ * Makes the client count a lease as lost while the service still accepts it. That is the state during the lease's margin when renewals
+ * have failed.
+ */
+export function loseLease(lease: object): void {
+  (lease as { markLost(): void }).markLost();
+}
+
 /** A logger that records its messages. */
 export function recorder() {
   const lines: string[] = [];

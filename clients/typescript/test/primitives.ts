@@ -1,6 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BarrierIncomplete, Client, NoPermits, NotElected, NotFound, PreconditionFailed, RateLimited, StaleToken } from "lockservice";
+import {
+  BarrierIncomplete,
+  Client,
+  LeaseLost,
+  NoPermits,
+  NotElected,
+  NotFound,
+  PreconditionFailed,
+  RateLimited,
+  StaleToken,
+} from "lockservice";
+import { loseLease } from "./fakes.js";
 import { eventually, type Service } from "./service.js";
 
 export function testPrimitives({ url }: Service): void {
@@ -119,6 +130,26 @@ export function testPrimitives({ url }: Service): void {
     );
     const get = () => client.once.get("prices", () => ({ apple: ++computed }), { waitMs: 60_000 });
     assert.deepEqual(await Promise.all([get(), get(), get()]), [{ apple: 1 }, { apple: 1 }, { apple: 1 }]);
+  });
+
+  test("once does not publish a value that was computed after its lease was lost", async () => {
+    const compute = (lease: object) => {
+      loseLease(lease);
+      return "partial";
+    };
+    // A short lease, because the client does not release a lease that it believes the service has already ended.
+    await assert.rejects(client.once.get("lost", compute, { leaseMs: 5_000 }), LeaseLost);
+    assert.equal(await client.once.get("lost", () => "complete", { waitMs: 60_000 }), "complete");
+  });
+
+  test("once does not publish a value that was computed after the caller cancelled", async () => {
+    const stop = new AbortController();
+    const compute = () => {
+      stop.abort();
+      return "partial";
+    };
+    await assert.rejects(client.once.get("cancelled", compute, { signal: stop.signal }), { name: "AbortError" });
+    assert.equal(await client.once.get("cancelled", () => "complete", { waitMs: 60_000 }), "complete");
   });
 
   test("a fence rejects a stale token", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, NotFound } from "lockservice";
-import { recorder } from "./fakes.js";
+import { Client, LeaseLost, NotFound } from "lockservice";
+import { loseLease, recorder } from "./fakes.js";
 import { eventually, type Service } from "./service.js";
 
 export function testQueues({ url }: Service): void {
@@ -60,6 +60,22 @@ export function testQueues({ url }: Service): void {
     assert.match(reason!, /no stamp/);
     assert(failures.length === 1 && failures[0] instanceof RangeError);
     assert.equal((await client.queues.get("retried")).leased, 0);
+  });
+
+  test("a handler that returns after losing its lease does not acknowledge", async () => {
+    const id = await client.queues.enqueue("unfinished", 1);
+    const stop = new AbortController();
+    const errors: unknown[] = [];
+    await client.queues.consume(
+      "unfinished",
+      (_, lease) => {
+        stop.abort();
+        loseLease(lease);
+      },
+      { signal: stop.signal, leaseMs: 3_600_000, onError: (error) => errors.push(error) },
+    );
+    assert.equal((await client.queues.message("unfinished", id)).state, "ready");
+    assert(errors.length === 1 && errors[0] instanceof LeaseLost);
   });
 
   test("a message's lease is extended while its handler runs", async () => {

@@ -22,17 +22,24 @@ class AsyncConsumer:
         self._concurrency = concurrency
         self._running: set[asyncio.Task[None]] = set()
         self._interrupt = TaskInterrupt()
-        self._is_aborting = False
+        self._abort: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        """Cancelled when the handlers are cancelled. It never gets a result."""
         self._fatal: BaseException | None = None
 
     async def run(self, stop: asyncio.Event | None) -> None:
+        # Code that cancels all tasks, as asyncio.run does on exit, reaches the handlers without going through _drain.
+        # It cancels this task too, which cancels the future before any handler resumes.
+        sentinel = asyncio.create_task(asyncio.wait_for(self._abort, None))
         try:
             with self._interrupt, on_stop(stop, self._interrupt.trigger):
                 while self._fatal is None and not (stop and stop.is_set()):
                     await self._fill_free_slots()
         finally:
             self._deliveries.begin_stopping()
-            await self._drain()
+            try:
+                await self._drain()
+            finally:
+                sentinel.cancel()
         if self._fatal is not None:
             raise self._fatal
 
@@ -51,7 +58,7 @@ class AsyncConsumer:
             if self._running:
                 await asyncio.wait(self._running)
         except asyncio.CancelledError:
-            self._is_aborting = True
+            self._abort.cancel()
             for task in self._running:
                 task.cancel()
             if self._running:
@@ -64,13 +71,13 @@ class AsyncConsumer:
             await call(self._handler, message)
         except BaseException as error:
             # SystemExit is caught too: escaping from a task, it would stop the loop before the message is returned.
-            if self._is_aborting or isinstance(error, GeneratorExit):
+            if self._abort.cancelled() or isinstance(error, GeneratorExit):
                 raise
             failure = error
             if ends_consumer(error):
                 self._fail(error)
         # A handler that swallowed the cancellation has not necessarily completed its work.
-        if not self._is_aborting:
+        if not self._abort.cancelled():
             await self._deliveries.settle(message, failure)
 
     def _on_done(self, message: Message, task: asyncio.Task[None]) -> None:

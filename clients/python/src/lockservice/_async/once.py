@@ -24,7 +24,11 @@ class AsyncTurn(AsyncLease):
         self.value = value
 
     async def publish(self, value: Any, *, ttl: Duration = 60) -> None:
-        """Passes a JSON value to all waiters, caches it for ``ttl``, and ends the lease."""
+        """Passes a JSON value to all waiters, caches it for ``ttl``, and ends the lease.
+
+        Raises ``LeaseLost`` without publishing if the lease was lost, because the computation may have been cut short.
+        """
+        self.check()
         body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
         await self._end_with(keyed_request("PUT", self._resource._path(), body))
         self.value = value

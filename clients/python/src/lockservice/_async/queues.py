@@ -64,8 +64,10 @@ class AsyncQueue(AsyncResource):
     ) -> None:
         """Calls ``handler`` for each message until ``stop`` is set. It continues through outages.
 
-        A message is acknowledged when its handler returns, and returned to the queue when the handler raises. It can
-        also be delivered again after a crash, so handlers should be idempotent.
+        A message is acknowledged when its handler returns while the message's lease is held. It is returned to the
+        queue if the handler raises, or if ``message.lost`` was set, which does not interrupt the handler. A handler
+        that gives up early for any other reason, such as ``stop``, must raise. A message can also be delivered again
+        after a crash, so handlers should be idempotent.
 
         Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
         handlers. A second interrupt or cancellation gives up on them. If a handler calls ``sys.exit``, its message is

@@ -32,7 +32,10 @@ class Message:
 
     @property
     def lost(self) -> threading.Event:
-        """Set when the message may soon be delivered to another consumer. Its ``wait()`` blocks the thread."""
+        """Set when the message may soon be delivered to another consumer. Its ``wait()`` blocks the thread.
+
+        Once it is set, ``consume`` does not acknowledge the message, even if the handler returns normally.
+        """
         return self._state.lost
 
     def check(self) -> None:

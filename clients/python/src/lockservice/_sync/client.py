@@ -193,7 +193,8 @@ class Client:
         ``function(leadership)``, and it is cancelled instead. The next campaign begins after the function has ended.
 
         If the function returns or raises while it is still the leader, this method resigns and passes on the result
-        or the exception. It returns None if ``stop`` interrupts it. See ``election`` for the other options.
+        or the exception, even after ``stop`` was set. It returns None if ``stop`` ends a campaign or cancels the
+        function. See ``election`` for the other options.
         """
         check_callback(function)
         election = self.election(name, candidate=candidate, value=value, ttl=ttl, wait=math.inf, priority=priority)

@@ -79,7 +79,12 @@ class Deliveries:
         return messages
 
     def settle(self, message: Message, failure: BaseException | None) -> None:
-        """Acknowledges the message, or returns it to the queue if its handler raised ``failure``."""
+        """Acknowledges the message, or returns it to the queue if its handler raised ``failure`` or lost the lease."""
+        # A handler may react to ``message.lost`` by returning early. The service would still accept an ack during the
+        # last fifth of the lease, and the unfinished message would be lost.
+        if failure is None and message.lost.is_set():
+            detail = "The consumer lost the message's lease before its handler finished."
+            failure = LeaseLost({"code": "lease-lost", "detail": detail})
         body: dict[str, object] = {"leaseIds": [message.lease_id]}
         if failure is not None:
             if not ends_consumer(failure):

@@ -1,0 +1,9 @@
+package lockservice
+
+import "context"
+
+// LoseLease makes the client count the lease behind a callback's context as lost, while the service still accepts it. That is the state
+// during the last fifth of the TTL when renewals have failed.
+func LoseLease(ctx context.Context) {
+	_ = ctx.(leaseContext).lease.end(ErrLeaseLost)
+}
