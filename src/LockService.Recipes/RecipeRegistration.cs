@@ -190,7 +190,7 @@ public static class RecipeRegistration
     {
         services.AddSingleton<GroupReader>();
         services.AddSingleton<GroupStateReads>();
-        services.AddSingleton<Assignments>();
+        services.AddSingleton<AssignmentDispatcher>();
         services.AddSingleton<GroupJoinFactory>();
     }
 

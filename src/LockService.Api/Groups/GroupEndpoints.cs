@@ -133,7 +133,7 @@ internal static class GroupEndpoints
         await groups.AssignAsync(command.Name, command.Body.LeaseId, command.Body.ToRecipe(command.Key), cancellationToken) switch
         {
             AssignmentResult.Assigned assigned => JsonResults.Ok(assigned.ToReply()),
-            AssignmentResult.OtherNumber(var number) => new LimitMismatch(
+            AssignmentResult.PartitionCountMismatch(var number) => new LimitMismatch(
                 number,
                 $"The group '{command.Name}' uses {number} partitions, but the request has {command.Body.Partitions}."
             ),

@@ -16,7 +16,7 @@ internal static class GroupTranslation
         new()
         {
             Partitions = request.Partitions!.Value,
-            Released = [.. request.Released.Select(one => new PartitionHold(one.Partition!.Value, one.FencingToken!.Value))],
+            Released = [.. request.Released.Select(one => new OwnedPartition(one.Partition!.Value, one.FencingToken!.Value))],
             After = request.After,
             Wait = TimeSpan.FromMilliseconds(request.WaitMs),
             Key = key,
@@ -41,7 +41,7 @@ internal static class GroupTranslation
             assigned.Partitions,
             ToReply(assigned.Held),
             ToReply(assigned.Revoked),
-            assigned.AskAgain.ToMilliseconds()
+            assigned.PollInterval.ToMilliseconds()
         );
 
     internal static GroupReply ToReply(this GroupState group) =>
@@ -64,7 +64,7 @@ internal static class GroupTranslation
             events.IsOver ? null : [.. (await events.ReadAsync(most, cancellationToken)).Select(ToSent)]
         );
 
-    private static AssignedPartition[] ToReply(IReadOnlyList<PartitionHold> holds) =>
+    private static AssignedPartition[] ToReply(IReadOnlyList<OwnedPartition> holds) =>
         [.. holds.Select(one => new AssignedPartition(one.Partition, one.FencingToken))];
 
     private static SentEvent ToSent(GroupEvent one)

@@ -8,65 +8,66 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// The calls of one group's members that this instance serves, in rounds: all that come while one round is under way are served by the next one, with one
-/// look at the group, and one write if anything changes.
+/// Applies this instance's assignment requests for one group in batches. Each batch costs one read, and one write if anything changes.
 /// </summary>
 /// <remarks>
-/// The write is made on the version of the directory that was read, and checks that a caller's lease is still there. That proves that the directory is
-/// the one that was read: one that was removed and made again would count its versions from 0.
+/// A znode's version restarts at 0 when it is deleted and re-created (the ABA problem). So besides the version of the group's znode, the
+/// write checks that a caller's lease znode still exists. A re-created group cannot have that child.
 /// </remarks>
 internal sealed class AssignmentWriter(StoreReader store, CommitPipelines pipelines, TimeProvider clock, LeaseResource group)
-    : BatchingQueue<AssignmentCall>(MaxWaiting)
+    : BatchingQueue<PendingAssignment>(MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 
-    /// <summary>Calls that share a round: nobody waits for the arithmetic of more.</summary>
-    private const int MaxRound = GroupRecipe.MaxMembers;
+    /// <summary>The maximum number of requests in one batch, which bounds the time to apply them.</summary>
+    private const int MaxBatchSize = GroupRecipe.MaxMembers;
 
-    /// <summary>How soon a member is to ask again: all partitions are to be assigned within 5 s after a change, of which the first step takes this long.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(2);
+    /// <summary>A member learns of a revocation only when it polls. This interval lets a whole rebalance finish within 5 s.</summary>
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>The same for one that others are giving something up for.</summary>
-    private static readonly TimeSpan s_shortPause = TimeSpan.FromMilliseconds(500);
+    /// <summary>The poll interval of a member that is waiting for other members to release partitions.</summary>
+    private static readonly TimeSpan s_rebalancePollInterval = TimeSpan.FromMilliseconds(500);
 
-    private volatile Snapshot? _last;
+    private volatile Snapshot? _cached;
 
-    /// <summary>Who has a lease, if it was seen here; null if it was not.</summary>
-    internal MemberAssignment? Known(string lease) =>
-        _last?.PartitionAssignment.Find(lease) is (var share, _) ? share with { Held = [], Revoked = [] } : null;
+    /// <summary>
+    /// Returns the name and weight of a lease's holder from the cache, which saves two reads; null if they are not cached.
+    /// </summary>
+    internal MemberAssignment? FindCachedCaller(string lease) =>
+        _cached?.Assignment.Find(lease) is (var member, _) ? member with { Held = [], Revoked = [] } : null;
 
-    protected override int CountFitting(Queue<AssignmentCall> waiting) => Math.Min(waiting.Count, MaxRound);
+    protected override int CountFitting(Queue<PendingAssignment> waiting) => Math.Min(waiting.Count, MaxBatchSize);
 
     protected override async Task ProcessBatchAsync()
     {
-        while (DropAnswered())
+        while (RemoveCompleted())
         {
             // The calls are in order of arrival, so the first one has the earliest deadline.
             Deadline deadline = CurrentBatch[0].Deadline;
             Snapshot snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
-            PartitionAssignment present = Refuse(snapshot);
+            PartitionAssignment current = RejectInvalid(snapshot);
             if (CurrentBatch.Count == 0)
             {
                 return;
             }
 
-            long token = snapshot.Roster.Directory!.Stat.ModifiedZxid + 1;
-            PartitionAssignment next = present.Serve(
-                [.. CurrentBatch.Select(call => (call.Caller, call.Released))],
-                snapshot.Roster.HasMember,
+            long token = snapshot.Listing.Directory!.Stat.ModifiedZxid + 1;
+            PartitionAssignment next = current.Apply(
+                [.. CurrentBatch.Select(request => (request.Caller, request.Released))],
+                snapshot.Listing.HasMember,
                 token
             );
-            if (!ReferenceEquals(next, snapshot.PartitionAssignment))
+            if (!ReferenceEquals(next, snapshot.Assignment))
             {
-                Stat stat = snapshot.Roster.Directory.Stat;
+                Stat stat = snapshot.Listing.Directory.Stat;
                 byte[] data = [.. group.Kind.Mark, .. next.ToBytes()];
-                var unit = new AtomicWrite(group.Path, CurrentBatch[0].Account);
-                using (unit.ChargeAs(QuotaClass.Existing))
+                var write = new AtomicWrite(group.Path, CurrentBatch[0].Account);
+                using (write.ChargeAs(QuotaClass.Existing))
                 {
-                    unit.Check(group.Child(CurrentBatch[0].Caller.Lease), -1).SetData(group.Path, data, stat.Version, stat.DataLength);
+                    write.Check(group.Child(CurrentBatch[0].Caller.Lease), -1).SetData(group.Path, data, stat.Version, stat.DataLength);
                 }
 
-                CommitResult result = await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+                CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
                 if (result.Error is ErrorCode.NoNode or ErrorCode.BadVersion)
                 {
                     continue;
@@ -77,97 +78,97 @@ internal sealed class AssignmentWriter(StoreReader store, CommitPipelines pipeli
                     throw new StoreUnavailableException($"ZooKeeper rejected the assignment: {result.Error}.");
                 }
 
-                snapshot = snapshot.After(next, result.Zxid, data.Length);
+                snapshot = snapshot.AfterWrite(next, result.Zxid, data.Length);
             }
 
-            _last = snapshot;
-            CurrentBatch.ForEach(call => call.TrySetResult(AnswerTo(call, snapshot)));
+            _cached = snapshot;
+            CurrentBatch.ForEach(request => request.TrySetResult(ResultFor(request, snapshot)));
             return;
         }
     }
 
-    protected override void Fail(Exception failure) => CurrentBatch.ForEach(call => call.TrySetException(failure));
+    protected override void Fail(Exception failure) => CurrentBatch.ForEach(request => request.TrySetException(failure));
 
-    /// <returns>Whether any caller still waits.</returns>
-    private bool DropAnswered()
+    /// <returns>Whether any request in the batch is still pending.</returns>
+    private bool RemoveCompleted()
     {
-        foreach (AssignmentCall late in CurrentBatch.Where(call => call.Deadline.HasPassed(clock)))
+        foreach (PendingAssignment expired in CurrentBatch.Where(request => request.Deadline.HasPassed(clock)))
         {
-            late.TrySetException(new StoreUnavailableException("The request timed out because the group kept changing."));
+            expired.TrySetException(new StoreUnavailableException("The request timed out because the group kept changing."));
         }
 
-        CurrentBatch.RemoveAll(call => call.Task.IsCompleted);
+        CurrentBatch.RemoveAll(request => request.Task.IsCompleted);
         return CurrentBatch.Count > 0;
     }
 
-    /// <summary>Refuses the calls of those whose lease has ended, and of those who know another number of partitions.</summary>
-    /// <returns>The distribution as it is to be changed.</returns>
-    private PartitionAssignment Refuse(Snapshot snapshot)
+    /// <summary>Completes and removes the requests that have an ended lease or the wrong partition count.</summary>
+    /// <returns>The assignment to apply the remaining requests to.</returns>
+    private PartitionAssignment RejectInvalid(Snapshot snapshot)
     {
-        Refuse(call => !snapshot.Roster.Nodes.Contains(call.Caller.Lease), new AssignmentResult.Ended());
+        Reject(request => !snapshot.Listing.Children.Contains(request.Caller.Lease), new AssignmentResult.Ended());
 
-        // The number is that of the first one who asked, until every lease has ended whose holder was told of it.
-        PartitionAssignment present = snapshot.PartitionAssignment;
+        // The first request sets the partition count. It can change only after all leases that have used the old count have ended.
+        PartitionAssignment current = snapshot.Assignment;
         if (
             CurrentBatch.Count > 0
-            && CurrentBatch[0].Partitions != present.Partitions
-            && !present.Shares.Any(share => snapshot.Roster.Nodes.Contains(share.Lease))
+            && CurrentBatch[0].Partitions != current.Partitions
+            && !current.Members.Any(member => snapshot.Listing.Children.Contains(member.Lease))
         )
         {
-            present = new PartitionAssignment(CurrentBatch[0].Partitions, []);
+            current = new PartitionAssignment(CurrentBatch[0].Partitions, []);
         }
 
-        Refuse(call => call.Partitions != present.Partitions, new AssignmentResult.OtherNumber(present.Partitions));
-        return present;
+        Reject(request => request.Partitions != current.Partitions, new AssignmentResult.PartitionCountMismatch(current.Partitions));
+        return current;
     }
 
-    private void Refuse(Predicate<AssignmentCall> isMeant, AssignmentResult refusal)
+    private void Reject(Predicate<PendingAssignment> isRejected, AssignmentResult result)
     {
-        CurrentBatch.FindAll(isMeant).ForEach(call => call.TrySetResult(refusal));
-        CurrentBatch.RemoveAll(isMeant);
+        CurrentBatch.FindAll(isRejected).ForEach(request => request.TrySetResult(result));
+        CurrentBatch.RemoveAll(isRejected);
     }
 
-    private static AssignmentResult.Assigned AnswerTo(AssignmentCall call, Snapshot snapshot)
+    private static AssignmentResult.Assigned ResultFor(PendingAssignment request, Snapshot snapshot)
     {
-        (MemberAssignment share, bool isOwed) = snapshot.PartitionAssignment.Find(call.Caller.Lease)!.Value;
-        long generation = Roster.GenerationOf(snapshot.Roster.Directory!.Stat.ModifiedZxid, hasMembers: true);
+        (MemberAssignment member, bool isBelowTarget) = snapshot.Assignment.Find(request.Caller.Lease)!.Value;
+        long generation = GroupListing.GenerationOf(snapshot.Listing.Directory!.Stat.ModifiedZxid, hasMembers: true);
         return new AssignmentResult.Assigned(
             generation,
-            snapshot.PartitionAssignment.Partitions,
-            share.Held,
-            share.Revoked,
-            isOwed ? s_shortPause : s_pause
+            snapshot.Assignment.Partitions,
+            member.Held,
+            member.Revoked,
+            isBelowTarget ? s_rebalancePollInterval : s_pollInterval
         );
     }
 
-    /// <summary>Looks at the group, and reads it if it has changed since the last time.</summary>
+    /// <summary>Reads the group's stat, and reads its data and children only if the stat shows that the cache is stale.</summary>
     private async Task<Snapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken token)
     {
         if (
-            _last is { Roster.Directory.Stat: var known } last
-            && await StoreReader.GetLatestStatAsync(client, group.Path, token) is { } now
-            && (now.ModifiedZxid, now.ChildrenZxid) == (known.ModifiedZxid, known.ChildrenZxid)
+            _cached is { Listing.Directory.Stat: var cachedStat } cached
+            && await StoreReader.GetLatestStatAsync(client, group.Path, token) is { } stat
+            && (stat.ModifiedZxid, stat.ChildrenZxid) == (cachedStat.ModifiedZxid, cachedStat.ChildrenZxid)
         )
         {
-            return last;
+            return cached;
         }
 
-        Roster roster = await Roster.ReadAsync(client, group.Path, token);
-        ReadOnlyMemory<byte> data = roster.Directory?.Data ?? default;
+        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, token);
+        ReadOnlyMemory<byte> data = listing.Directory?.Data ?? default;
         return new Snapshot(
-            roster,
+            listing,
             data.Length > group.Kind.Mark.Length ? PartitionAssignment.Parse(data.Span[group.Kind.Mark.Length..]) : PartitionAssignment.None
         );
     }
 
-    /// <summary>The group as it was seen.</summary>
-    private sealed record Snapshot(Roster Roster, PartitionAssignment PartitionAssignment)
+    /// <summary>The group's members and assignment as of one read or write.</summary>
+    private sealed record Snapshot(GroupListing Listing, PartitionAssignment Assignment)
     {
-        internal Snapshot After(PartitionAssignment written, long zxid, int dataLength)
+        internal Snapshot AfterWrite(PartitionAssignment written, long zxid, int dataLength)
         {
-            Stat stat = Roster.Directory!.Stat;
+            Stat stat = Listing.Directory!.Stat;
             return new(
-                Roster with
+                Listing with
                 {
                     Directory = new NodeData(
                         default,

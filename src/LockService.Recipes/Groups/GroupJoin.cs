@@ -12,8 +12,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// Makes a member: one transaction creates the node that bears its name, and its lease. If there is a member of that name already, it is the same one
-/// from before its restart: the transaction changes the node, and ends the former lease.
+/// Executes one join. One transaction creates the member znode and the lease znode. If the member exists, the transaction updates its
+/// member znode and revokes its old lease instead.
 /// </summary>
 internal sealed class GroupJoin(
     LeaseObserver observer,
@@ -30,9 +30,9 @@ internal sealed class GroupJoin(
 )
 {
     private readonly long _arrived = clock.GetTimestamp();
-    private readonly string _node = group.Child(MemberRecord.NodeOf(options.Member));
+    private readonly string _memberPath = group.Child(MemberRecord.NodeOf(options.Member));
     private readonly Lease _lease = new(group, Lease.NewNode(LeaseKind.Group));
-    private readonly LeaseRecord _record = new()
+    private readonly LeaseRecord _leaseRecord = new()
     {
         Owner = options.Member,
         Principal = options.Principal,
@@ -43,40 +43,40 @@ internal sealed class GroupJoin(
         Instance = lifetime.Id,
     };
 
-    /// <returns>Null if the record was refused.</returns>
-    /// <exception cref="GroupFullException">There are as many members as there may be.</exception>
-    /// <exception cref="NameTakenException">The caller may not take the place of the member of its name.</exception>
+    /// <returns>Null if the idempotency record could not be created.</returns>
+    /// <exception cref="GroupFullException">The group has reached its limit of members.</exception>
+    /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace.</exception>
     internal async Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            Found found = await store.ReadAsync(FindAsync, deadline);
+            JoinSnapshot snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
             if (
-                found.Member is null
-                && found.Directory is { } directory
-                && directory.ChildCount >= Roster.NodesOfMember * GroupRecipe.MaxMembers
+                snapshot.Member is null
+                && snapshot.Directory is { } directory
+                && directory.ChildCount >= GroupListing.ZnodesPerMember * GroupRecipe.MaxMembers
             )
             {
                 throw new GroupFullException(group.Name);
             }
 
-            if (found.Lease is not null && !options.MayReplace(found.Principal))
+            if (snapshot.Lease is not null && !options.MayReplace(snapshot.Principal))
             {
                 throw new NameTakenException(options.Member, group.Name);
             }
 
-            BoundKeys? bound = found.Lease is null ? null : await boundKeys.ReadAsync([found.Lease], deadline);
+            BoundKeys? bound = snapshot.Lease is null ? null : await boundKeys.ReadAsync([snapshot.Lease], deadline);
             long sentAt = clock.GetTimestamp();
-            CommitResult result = await pipelines.CommitAsync(NewUnit(found, bound, sentAt), deadline, cancellationToken);
+            CommitResult result = await pipelines.CommitAsync(BuildWrite(snapshot, bound, sentAt), deadline, cancellationToken);
             if (result.Committed)
             {
-                // The caller counts from its sending, and would hold an answer that is nearly over, or over.
+                // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
                 TimeSpan age = clock.GetElapsedTime(sentAt);
                 return age > options.Ttl / 2
                     ? throw new EffectUnknownException("The member joined, but the request took more than half of its TTL.")
                     : _lease.ToGrant(
-                        _record,
+                        _leaseRecord,
                         result.Zxid,
                         options.Ttl,
                         clock.GetElapsedTime(_arrived, sentAt),
@@ -89,7 +89,7 @@ internal sealed class GroupJoin(
                 return null;
             }
 
-            if (result.Error == ErrorCode.NoNode && found.Directory is null)
+            if (result.Error == ErrorCode.NoNode && snapshot.Directory is null)
             {
                 await store.ReadAsync(group.EnsureParentAsync, deadline);
             }
@@ -100,79 +100,79 @@ internal sealed class GroupJoin(
         }
     }
 
-    private async Task<Found> FindAsync(ZooKeeperClient client, CancellationToken token)
+    private async Task<JoinSnapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken token)
     {
         Task sync = client.SyncAsync(group.Path, token);
         Task<Stat?> directory = client.ExistsAsync(group.Path, token);
-        Task<NodeData?> member = client.GetDataAsync(_node, token);
+        Task<NodeData?> member = client.GetDataAsync(_memberPath, token);
         await Task.WhenAll(sync, directory, member);
-        NodeData? present = await member;
+        NodeData? existing = await member;
 
-        // Without a lease it was removed past the service, which did not know of the other node.
-        string? former = present is not null && MemberRecord.Parse(present.Data) is { } known ? group.Child(known.Lease) : null;
-        NodeData? lease = former is null ? null : await client.GetDataAsync(former, token);
-        return new Found(
+        // A member znode has no lease if the lease znode was deleted directly in ZooKeeper.
+        string? oldLease = existing is not null && MemberRecord.Parse(existing.Data) is { } stored ? group.Child(stored.Lease) : null;
+        NodeData? lease = oldLease is null ? null : await client.GetDataAsync(oldLease, token);
+        return new JoinSnapshot(
             await directory,
-            present,
-            lease is null ? null : former,
+            existing,
+            lease is null ? null : oldLease,
             lease is null ? null : LeaseRecord.Parse(lease.Data)?.Principal
         );
     }
 
-    private AtomicWrite NewUnit(Found found, BoundKeys? bound, long sentAt)
+    private AtomicWrite BuildWrite(JoinSnapshot snapshot, BoundKeys? bound, long sentAt)
     {
-        var unit = new AtomicWrite(group.Path) { OnCommit = done => Conclude(found, sentAt, done.Zxid) };
+        var write = new AtomicWrite(group.Path) { OnCommit = result => OnCommitted(snapshot, sentAt, result.Zxid) };
         // A member that restarts replaces its own lease, and should be able to do so in a full store.
-        using AtomicWrite.ChargeScope charge = unit.ChargeAs(found.Lease is null ? QuotaClass.Lease : QuotaClass.Existing);
-        byte[] seen = new MemberRecord
+        using AtomicWrite.ChargeScope charge = write.ChargeAs(snapshot.Lease is null ? QuotaClass.Lease : QuotaClass.Existing);
+        byte[] memberData = new MemberRecord
         {
             Lease = _lease.Node,
             Weight = options.Weight,
             Data = GroupState.ToText(options.Data),
-            Since = _record.Since,
+            Since = _leaseRecord.Since,
         }.ToBytes();
-        if (found.Directory is null)
+        if (snapshot.Directory is null)
         {
-            unit.Create(group.Path, LeaseKind.Group.Mark, CreateMode.Container);
+            write.Create(group.Path, LeaseKind.Group.Mark, CreateMode.Container);
         }
 
-        if (found.Member is { } present)
+        if (snapshot.Member is { } existing)
         {
-            unit.SetData(_node, seen, present.Stat.Version);
+            write.SetData(_memberPath, memberData, existing.Stat.Version);
         }
         else
         {
-            unit.CreateListed(_node, seen);
+            write.CreateListed(_memberPath, memberData);
         }
 
-        if (found.Lease is { } former)
+        if (snapshot.Lease is { } oldLease)
         {
-            bound!.AddTo(unit);
-            EndingNotice.AddDeletion(unit, former, -1, LockEventType.Revoked);
+            bound!.AddTo(write);
+            EndingNotice.AddDeletion(write, oldLease, -1, LockEventType.Revoked);
         }
 
-        unit.CreateListed(_lease.Path, _record.ToBytes());
-        record?.AddTo(unit, LeaseOutcome.Of(_lease.Id, _record.TtlMs));
-        return unit;
+        write.CreateListed(_lease.Path, _leaseRecord.ToBytes());
+        record?.AddTo(write, LeaseOutcome.Of(_lease.Id, _leaseRecord.TtlMs));
+        return write;
     }
 
-    /// <summary>Runs also if the caller has left: the member stays until its lease ends, or until the caller joins again.</summary>
-    private void Conclude(Found found, long sentAt, long zxid)
+    /// <summary>Starts tracking the new lease. Also runs if the request was cancelled, so that the unused lease expires.</summary>
+    private void OnCommitted(JoinSnapshot snapshot, long sentAt, long zxid)
     {
-        if (found.Lease is { } former)
+        if (snapshot.Lease is { } oldLease)
         {
-            metrics.Ended(group.Path, new Ending("", LockEventType.Revoked), observer.Forget(former));
+            metrics.Ended(group.Path, new Ending("", LockEventType.Revoked), observer.Forget(oldLease));
         }
 
-        observer.Observe(_lease.Path, 0, _record.Lease, expiry, new HeldLease(_record, zxid), clock.GetElapsedTime(sentAt));
+        observer.Observe(_lease.Path, 0, _leaseRecord.Lease, expiry, new HeldLease(_leaseRecord, zxid), clock.GetElapsedTime(sentAt));
         metrics.Granted(group.Path, clock.GetElapsedTime(_arrived));
     }
 
-    /// <param name="Directory">The group's; null if there is none.</param>
-    /// <param name="Member">The node of the member's name; null if it is no member.</param>
-    /// <param name="Lease">The path of the lease that it has; null if it has none.</param>
-    /// <param name="Principal">Who has taken that; null if nobody had to say who they are.</param>
-    private sealed record Found(Stat? Directory, NodeData? Member, string? Lease, string? Principal);
+    /// <param name="Directory">The stat of the group's znode; null if it does not exist.</param>
+    /// <param name="Member">The member znode; null if it does not exist.</param>
+    /// <param name="Lease">The path of the existing member's lease znode; null if there is none.</param>
+    /// <param name="Principal">The principal that holds that lease; null if authentication is off.</param>
+    private sealed record JoinSnapshot(Stat? Directory, NodeData? Member, string? Lease, string? Principal);
 }
 
 /// <summary>Creates the <see cref="GroupJoin"/> for each join request.</summary>

@@ -7,7 +7,9 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Groups;
 
-/// <summary>Reads groups and their members. What it sees of their leases it also gives to the lease observer.</summary>
+/// <summary>
+/// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseObserver"/>, which tracks their expiry.
+/// </summary>
 internal sealed class GroupReader(
     LeaseReader leaseReader,
     LeaseObserver observer,
@@ -16,36 +18,45 @@ internal sealed class GroupReader(
     BatchedReads reads
 )
 {
-    /// <summary>Members read with one request: their answers stay below 1 MiB, even if each has all the data that it may have.</summary>
-    private const int MembersAtOnce = 200;
+    /// <summary>Keeps each ZooKeeper response below 1 MiB, even if every member has data of the maximum size.</summary>
+    private const int MembersPerRead = 200;
 
-    /// <summary>Reads a group. Reflects every change acknowledged before the call.</summary>
-    /// <param name="client">Where to read.</param>
+    /// <summary>Reads a group. The read is linearizable.</summary>
+    /// <param name="client">The ZooKeeper session.</param>
     /// <param name="group">The group.</param>
-    /// <param name="most">How many members to describe: the first ones by name.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    internal async Task<GroupState> ReadAsync(ZooKeeperClient client, LeaseResource group, int most, CancellationToken cancellationToken)
+    /// <param name="maxMembers">The maximum number of members to return, in name order.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    internal async Task<GroupState> ReadAsync(
+        ZooKeeperClient client,
+        LeaseResource group,
+        int maxMembers,
+        CancellationToken cancellationToken
+    )
     {
-        Roster roster = await Roster.ReadAsync(client, group.Path, cancellationToken);
+        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
         var members = new List<GroupMember>();
-        IEnumerable<string> names = roster.Nodes.Select(MemberRecord.MemberOf).OfType<string>().Order(ResourceName.Order).Take(most);
-        foreach (string[] some in names.Chunk(MembersAtOnce))
+        IEnumerable<string> names = listing
+            .Children.Select(MemberRecord.MemberOf)
+            .OfType<string>()
+            .Order(ResourceName.Order)
+            .Take(maxMembers);
+        foreach (string[] batch in names.Chunk(MembersPerRead))
         {
-            await foreach (GroupMember member in DescribeAsync(client, group, some, cancellationToken))
+            await foreach (GroupMember member in ReadMembersAsync(client, group, batch, cancellationToken))
             {
                 members.Add(member);
             }
         }
 
-        return new GroupState(group.Name, roster.Generation, members)
+        return new GroupState(group.Name, listing.Generation, members)
         {
-            IsForgotten = roster.Directory is null,
-            LeasePaths = [.. roster.Nodes.Where(node => Lease.IsNode(node)).Select(group.Child)],
+            IsDeleted = listing.Directory is null,
+            LeasePaths = [.. listing.Children.Where(node => Lease.IsNode(node)).Select(group.Child)],
         };
     }
 
-    /// <summary>Reads the member that has a lease; null if that has ended. Reflects every change acknowledged before the call.</summary>
-    internal async Task<(string Name, MemberRecord Record)?> FindAsync(Lease lease, CancellationToken cancellationToken)
+    /// <summary>Reads the member that holds a lease; null if the lease has ended. The read is linearizable.</summary>
+    internal async Task<(string Name, MemberRecord Record)?> FindMemberAsync(Lease lease, CancellationToken cancellationToken)
     {
         if (await leaseReader.FindAsync(lease, cancellationToken) is not var (holder, _))
         {
@@ -62,8 +73,8 @@ internal sealed class GroupReader(
             : null;
     }
 
-    /// <summary>Reads members, and then their leases. Those that have left since they were listed are left out.</summary>
-    private async IAsyncEnumerable<GroupMember> DescribeAsync(
+    /// <summary>Reads the member znodes and then their lease znodes. Skips members whose lease has ended since the listing.</summary>
+    private async IAsyncEnumerable<GroupMember> ReadMembersAsync(
         ZooKeeperClient client,
         LeaseResource group,
         string[] names,
@@ -76,32 +87,32 @@ internal sealed class GroupReader(
             latest: false,
             cancellationToken
         );
-        (string Name, MemberRecord Record)[] present =
+        (string Name, MemberRecord Record)[] members =
         [
-            .. from one in names.Zip(nodes)
-            let record = one.Second is { } node ? MemberRecord.Parse(node.Data) : null
+            .. from pair in names.Zip(nodes)
+            let record = pair.Second is { } node ? MemberRecord.Parse(node.Data) : null
             where record is not null
-            select (one.First, record),
+            select (pair.First, record),
         ];
         NodeData?[] leases = await reads.GetDataAsync(
             client,
-            [.. present.Select(one => group.Child(one.Record.Lease))],
+            [.. members.Select(member => group.Child(member.Record.Lease))],
             latest: false,
             cancellationToken
         );
-        for (int i = 0; i < present.Length; i++)
+        for (int i = 0; i < members.Length; i++)
         {
-            if (leases[i] is { } node && LeaseRecord.Parse(node.Data) is { } held)
+            if (leases[i] is { } node && LeaseRecord.Parse(node.Data) is { } lease)
             {
-                (string name, MemberRecord record) = present[i];
+                (string name, MemberRecord record) = members[i];
                 string path = group.Child(record.Lease);
-                observer.Observe(path, node.Stat.Version, held.Lease, expiry, age: held.Age, writtenAtMs: node.Stat.ModifiedAt);
+                observer.Observe(path, node.Stat.Version, lease.Lease, expiry, age: lease.Age, writtenAtMs: node.Stat.ModifiedAt);
                 yield return new GroupMember(
                     name,
                     GroupState.ToUtf8(record.Data),
                     record.Weight,
                     record.Since,
-                    observer.Remaining(path) ?? held.Lease
+                    observer.Remaining(path) ?? lease.Lease
                 );
             }
         }

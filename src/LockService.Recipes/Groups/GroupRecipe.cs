@@ -13,41 +13,49 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// Groups: who is there, as long as it renews its lease, and who does what. The members can share work that is divided into partitions: each partition is one
-/// member's at a time, for members that count their leases from the moment they sent the request, and has a fencing token for all others.
+/// Group membership and partition assignment. A process is a member for as long as it renews its lease. The members can divide a fixed
+/// number of partitions among themselves. Each partition has at most one owner, provided that members count their lease from when they
+/// sent the request. Fencing tokens protect against owners that stall.
 /// </summary>
 /// <remarks>
+/// Znode layout:
 /// <code>
-/// &lt;root&gt;/groups/&lt;name&gt;/                     container; data = "group", and who works on what (<see cref="PartitionAssignment"/>)
-///     &lt;member&gt;=                          what others see of a member, and which lease it has
-///     &lt;lease&gt;                          the lease, like that of a lock
+/// &lt;root&gt;/groups/&lt;name&gt;             container; data = "group", followed by the partitions' owners (PartitionAssignment)
+/// &lt;root&gt;/groups/&lt;name&gt;/&lt;member&gt;=   persistent; the member znode: data, weight and current lease (MemberRecord)
+/// &lt;root&gt;/groups/&lt;name&gt;/&lt;lease&gt;     persistent; the lease znode, as for a lock (LeaseRecord)
 /// </code>
-/// 1. Joining creates a member's two nodes, leaving or the end of the lease deletes them, each in one transaction. So two members never have one name.
-/// 2. A member that joins again gets a new lease. The transaction ends the former one, and nobody sees the member leave.
-/// 3. A member that asks for its work gets what is free, up to its part, and is told what to give up. That is free when it has sent it back, or when there
-/// is no member of its name any more.
-/// 4. One who waits looks again whenever something has happened in the directory.
-/// <para>Lost connection, expired session and cancelled callers are as with <see cref="LockRecipe"/>: leases outlive instances. What a member was assigned in an
-/// answer that was lost it is told by the next one.</para>
-/// <para>It does not promise that the former self of a member that joined again has stopped; nor that partitions are worked on whose members renew
-/// their leases and do not ask.</para>
+/// <list type="number">
+/// <item>A join creates the member znode and the lease znode in one transaction. The member znode keeps names unique.</item>
+/// <item>A join with the name of an existing member replaces that member's lease and updates its member znode, again in one transaction.
+/// So a process that restarts is never seen to leave.</item>
+/// <item>A renewal rewrites the lease znode. Leaving, removal and expiry delete both znodes.</item>
+/// <item>An assignment request updates the group's znode with a version check. The member gets free partitions up to its proportional
+/// number, and any partitions above that number are revoked.</item>
+/// <item>A revoked partition becomes free when its owner releases it in a later request, or is no longer a member.</item>
+/// <item>A long poll watches the group's znodes, and repeats its read or assignment request after every change.</item>
+/// </list>
+/// <para>Leases survive a connection loss, a session expiry and the crash of an instance, as with <see cref="LockRecipe"/>. Every
+/// assignment response lists all of the member's partitions, so a lost response needs no recovery. It is not guaranteed that the previous
+/// process of a rejoined member has stopped, or that partitions move away from a member that renews but no longer polls.</para>
+/// <para>Source: ZooKeeper's group membership recipe, with leases in place of ephemeral znodes. Revoking a partition before reassigning it
+/// follows the incremental rebalancing of Kafka's consumer groups (KIP-429 and KIP-848).</para>
 /// </remarks>
 public sealed class GroupRecipe
 {
-    /// <summary>The most members of a group.</summary>
+    /// <summary>The maximum number of members in a group.</summary>
     public const int MaxMembers = 1_000;
 
-    /// <summary>The most partitions of a group's work.</summary>
+    /// <summary>The maximum partition count of a group.</summary>
     public const int MaxPartitions = 4_096;
 
-    /// <summary>The most bytes of a member's data as JSON in UTF-8.</summary>
+    /// <summary>The maximum size of a member's data, in bytes of UTF-8 JSON.</summary>
     public const int MaxDataBytes = 4_096;
 
-    /// <summary>Members of each group that a list describes.</summary>
-    private const int MaxListed = 100;
+    /// <summary>The maximum number of members per group in the result of <see cref="ListAsync"/>.</summary>
+    private const int MaxListedMembers = 100;
 
-    /// <summary>Groups of a list that are looked into together.</summary>
-    private const int GroupsAtOnce = 32;
+    /// <summary>The number of groups that <see cref="ListAsync"/> reads concurrently.</summary>
+    private const int GroupsPerBatch = 32;
 
     private readonly GroupJoinFactory _joins;
     private readonly LeaseObserver _observer;
@@ -61,7 +69,7 @@ public sealed class GroupRecipe
     private readonly GroupReader _reader;
     private readonly GroupStateReads _stateReads;
     private readonly FeedRegistry<GroupEvent> _feeds;
-    private readonly Assignments _assignments;
+    private readonly AssignmentDispatcher _assignments;
 
     internal GroupRecipe(
         LeaseCommandsFactory commandsFactory,
@@ -75,7 +83,7 @@ public sealed class GroupRecipe
         TimeProvider clock,
         GroupReader reader,
         GroupStateReads stateReads,
-        Assignments assignments,
+        AssignmentDispatcher assignments,
         FeedRegistry<GroupEvent> feeds
     )
     {
@@ -94,14 +102,16 @@ public sealed class GroupRecipe
         _feeds = feeds;
     }
 
-    /// <summary>Makes the caller a member. If it is one already, from before its restart, that self's lease ends, and all else stays.</summary>
+    /// <summary>
+    /// Joins a group. If a member with this name exists, typically the same process before a restart, its lease is revoked and the caller
+    /// takes over its partitions.
+    /// </summary>
     /// <param name="name">The group; see <see cref="ResourceName"/>.</param>
-    /// <param name="options">What is asked for.</param>
-    /// <param name="cancellationToken">Gives up waiting for the answer; the caller may be a member all the same, until the lease ends.</param>
-    /// <returns>The lease; null if an earlier request under the same key joined, and that lease has ended.</returns>
-    /// <exception cref="GroupFullException">There are <see cref="MaxMembers"/> members. Nothing was done.</exception>
-    /// <exception cref="NameTakenException">There is a member of this name whose place the caller may not take. Nothing was done.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down.</exception>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The join may still be applied; its lease then expires.</param>
+    /// <returns>The lease; null if an earlier request with the same idempotency key has joined and its lease has ended.</returns>
+    /// <exception cref="GroupFullException">The group has <see cref="MaxMembers"/> members. Nothing was changed.</exception>
+    /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace. Nothing was changed.</exception>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<MemberLease?> JoinAsync(string name, JoinOptions options, CancellationToken cancellationToken)
     {
@@ -111,17 +121,17 @@ public sealed class GroupRecipe
         LockGrant? grant = await _leases.GrantAsync(options.Key, (record, deadline) =>
             _joins.Create(group, options, record).RunAsync(deadline, cancellationToken)
         );
-        return grant is null ? null : MemberLease.Of(grant, Roster.GenerationOf(grant.FencingToken, hasMembers: true));
+        return grant is null ? null : MemberLease.Of(grant, GroupListing.GenerationOf(grant.FencingToken, hasMembers: true));
     }
 
-    /// <summary>Renews a member's lease: it lasts its TTL from the moment this request was sent, at least.</summary>
+    /// <summary>Renews a member's lease for at least its TTL, counted from when this request was sent.</summary>
     /// <param name="name">The group.</param>
-    /// <param name="leaseId">The lease.</param>
-    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the present one.</param>
-    /// <param name="data">What others are to see from now on: any JSON, <see cref="MaxDataBytes"/> at most; null for what they see now.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none.</param>
-    /// <param name="cancellationToken">Gives up waiting for the answer.</param>
-    /// <returns>The lease, or null if it has ended, was given back, or never was.</returns>
+    /// <param name="leaseId">The member's lease.</param>
+    /// <param name="ttl">A new TTL, 500 ms to 24 h; null keeps the current TTL.</param>
+    /// <param name="data">New JSON data for the member, at most <see cref="MaxDataBytes"/> bytes; null keeps the current data.</param>
+    /// <param name="key">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<MemberLease?> RenewAsync(
         string name,
@@ -134,12 +144,15 @@ public sealed class GroupRecipe
     {
         Lease? lease = _leases.Find(name, leaseId);
         var terms = new RenewTerms(ttl, MayShorten: true);
-        if (lease is not null && data is { } seen)
+        if (lease is not null && data is { } newData)
         {
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(seen.Length, MaxDataBytes, nameof(data));
-            if (await _reader.FindAsync(lease, cancellationToken) is var (member, record))
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(newData.Length, MaxDataBytes, nameof(data));
+            if (await _reader.FindMemberAsync(lease, cancellationToken) is var (member, record))
             {
-                terms = terms with { Along = unit => record.AddDataUpdate(unit, lease.Resource, member, GroupState.ToText(seen)) };
+                terms = terms with
+                {
+                    ExtraOperations = write => record.AddDataUpdate(write, lease.Resource, member, GroupState.ToText(newData)),
+                };
             }
             else
             {
@@ -151,18 +164,18 @@ public sealed class GroupRecipe
         return grant is null ? null : MemberLease.Of(grant, await ReadGenerationAsync(grant));
     }
 
-    /// <summary>Ends a member's lease. Goes on after the caller has left.</summary>
+    /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
-    /// <param name="leaseId">The lease.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none. A repetition is told that it was done, too.</param>
-    /// <returns>False if it had ended before, or never was.</returns>
+    /// <param name="leaseId">The member's lease.</param>
+    /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
+    /// <returns>False if the lease has already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public Task<bool> LeaveAsync(string name, string leaseId, KeyedRequest? key) => _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
 
-    /// <summary>Ends the lease of the member that has a name, who learns it when they renew. Goes on after the caller has left.</summary>
+    /// <summary>Removes a member by name. The member finds out when its next request fails. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
-    /// <param name="member">The member.</param>
-    /// <param name="key">Under which key the request may be repeated; null for none. A repetition is told that it was done, too.</param>
+    /// <param name="member">The member's name.</param>
+    /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
     /// <returns>False if there is no such member.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key)
@@ -186,20 +199,20 @@ public sealed class GroupRecipe
                 return isRemoved;
             }
 
-            // It may have joined again meanwhile: then it was there all the time.
+            // The lease ended after the read. If a rejoin replaced it, the member still exists and must be removed with its new lease.
             ended = lease;
         }
 
         throw StoreUnavailableException.Overtaken();
     }
 
-    /// <summary>Reads the members, at once or when something is so. Reflects every change acknowledged before the call.</summary>
+    /// <summary>Reads a group's members, optionally waiting until a condition is met. The read is linearizable.</summary>
     /// <param name="name">The group.</param>
-    /// <param name="condition">What to wait for, and for how long.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The group as it is, be it as wanted or not.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    /// <exception cref="TooManyWaitersException">This instance serves as many listeners as it may.</exception>
+    /// <param name="condition">The condition to wait for, and the timeout.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <returns>The current state, even if the wait timed out before the condition was met.</returns>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
     public Task<GroupState> GetAsync(string name, GroupCondition condition, CancellationToken cancellationToken)
     {
@@ -209,18 +222,18 @@ public sealed class GroupRecipe
             group.Path,
             () => new MemberFeed(_observer, _clock, group),
             token => ReadAsync(group, token),
-            condition.Holds,
+            condition.IsMetBy,
             condition.Wait,
             cancellationToken
         );
     }
 
-    /// <summary>Tells a member what to work on, and takes back what it has given up. Does not renew its lease.</summary>
+    /// <summary>Releases the given partitions, rebalances the member, and returns its partitions. Does not renew the lease.</summary>
     /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
-    /// <param name="options">What is asked for.</param>
-    /// <param name="cancellationToken">Gives up; what the member gave up counts all the same.</param>
-    /// <exception cref="TooManyWaitersException">This instance serves as many listeners as it may.</exception>
+    /// <param name="options">The parameters of the request.</param>
+    /// <param name="cancellationToken">Stops waiting for the result. The request may still be applied.</param>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<AssignmentResult> AssignAsync(
@@ -233,16 +246,16 @@ public sealed class GroupRecipe
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         return _leases.Find(name, leaseId) is { } lease
-            ? await _assignments.ServeAsync(lease, options, cancellationToken)
+            ? await _assignments.AssignAsync(lease, options, cancellationToken)
             : new AssignmentResult.Ended();
     }
 
-    /// <summary>Lists groups that have members, by name, in ordinal order, each with its first 100 members.</summary>
-    /// <param name="prefix">What names must begin with; empty for all.</param>
-    /// <param name="after">The name after which to begin; empty for the first page.</param>
-    /// <param name="limit">1 to <see cref="ListPage.MaxLimit"/> groups at most.</param>
-    /// <param name="cancellationToken">Stops waiting for the answer.</param>
-    /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
+    /// <summary>Lists the groups that have members, sorted by name, each with its first 100 members.</summary>
+    /// <param name="prefix">The prefix that names must have; empty for all.</param>
+    /// <param name="after">The name after which the page starts; empty for the first page.</param>
+    /// <param name="limit">The page size, 1 to <see cref="ListPage.MaxLimit"/>.</param>
+    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<GroupState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var page = new ListPage(prefix, after, limit);
@@ -252,7 +265,7 @@ public sealed class GroupRecipe
                     _reads,
                     client,
                     LeaseResource.Parent(_options.Root, LeaseKind.Group),
-                    names => FindAsync(client, names, token),
+                    names => ReadNonEmptyAsync(client, names, token),
                     group => group.Name,
                     token
                 ),
@@ -260,12 +273,14 @@ public sealed class GroupRecipe
         );
     }
 
-    /// <summary>Opens a stream of what happens in the group; dispose it to stop.</summary>
+    /// <summary>Subscribes to the membership events of a group. Dispose the subscription to stop.</summary>
     /// <param name="name">The group.</param>
-    /// <param name="lastEventId">The id of the last event of an earlier stream, to go on behind it if that is still known; null for none.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    /// <exception cref="TooManyWaitersException">This instance serves as many streams as it may.</exception>
+    /// <param name="lastEventId">
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
+    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public async Task<Subscription<GroupEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken)
     {
         LeaseResource group = _leases.Resource(name);
@@ -276,6 +291,7 @@ public sealed class GroupRecipe
         );
     }
 
+    /// <summary>Reads a group, first expiring any members whose leases are overdue.</summary>
     private async Task<GroupState> ReadAsync(LeaseResource group, CancellationToken cancellationToken)
     {
         GroupState state = await _stateReads.ReadAsync(group, cancellationToken);
@@ -283,16 +299,16 @@ public sealed class GroupRecipe
         return hasChanged ? await _stateReads.ReadAsync(group, cancellationToken) : state;
     }
 
-    private async IAsyncEnumerable<GroupState> FindAsync(
+    private async IAsyncEnumerable<GroupState> ReadNonEmptyAsync(
         ZooKeeperClient client,
         string[] names,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        foreach (string[] some in names.Chunk(GroupsAtOnce))
+        foreach (string[] batch in names.Chunk(GroupsPerBatch))
         {
             GroupState[] groups = await Task.WhenAll(
-                some.Select(name => _reader.ReadAsync(client, _leases.Resource(name), MaxListed, cancellationToken))
+                batch.Select(name => _reader.ReadAsync(client, _leases.Resource(name), MaxListedMembers, cancellationToken))
             );
             foreach (GroupState group in groups.Where(group => group.Members.Count > 0))
             {
@@ -301,49 +317,58 @@ public sealed class GroupRecipe
         }
     }
 
+    /// <summary>Reads the membership generation for the response to a renewal.</summary>
     private async Task<long> ReadGenerationAsync(LockGrant grant)
     {
         string path = _leases.Resource(grant.Name).Path;
         try
         {
-            Stat? group = await _store.ReadAsync(
+            Stat? stat = await _store.ReadAsync(
                 (client, token) => StoreReader.GetLatestStatAsync(client, path, token),
                 CancellationToken.None
             );
-            return group is { } now ? Roster.GenerationOf(now) : Roster.GenerationOf(grant.FencingToken, hasMembers: true);
+            return stat is { } current
+                ? GroupListing.GenerationOf(current)
+                : GroupListing.GenerationOf(grant.FencingToken, hasMembers: true);
         }
         catch (StoreUnavailableException e)
         {
-            // That would say that nothing was done.
+            // StoreUnavailableException promises that nothing was changed, but the renewal has already been committed.
             throw new EffectUnknownException("The lease was renewed, but the group could not be read.", e);
         }
     }
 }
 
-/// <summary>What somebody asks for who joins a group.</summary>
+/// <summary>The parameters of a join request.</summary>
 public sealed record JoinOptions
 {
-    /// <summary>The member's name; see <see cref="ResourceName"/>. A process that restarts keeps it.</summary>
+    /// <summary>The member's name; see <see cref="ResourceName"/>. A process should use the same name after a restart.</summary>
     public required string Member { get; init; }
 
-    /// <summary>Who the caller has proved to be, which its lease keeps. Default null: nobody has to say who they are.</summary>
+    /// <summary>The caller's authenticated identity, which is stored in the lease. Null, the default, if authentication is off.</summary>
     public string? Principal { get; init; }
 
-    /// <summary>Tells whether the caller may take the place of a member of its name that this principal, or nobody known, has made one. Default: of any.</summary>
+    /// <summary>
+    /// Returns whether the caller may replace a member of the same name that joined as the given principal (null if unknown). By default
+    /// it may.
+    /// </summary>
     public Func<string?, bool> MayReplace { get; init; } = _ => true;
 
-    /// <summary>What all can see of the member: any JSON, <see cref="GroupRecipe.MaxDataBytes"/> at most. Default null.</summary>
+    /// <summary>
+    /// JSON data that readers of the group see. Default <c>null</c>; at most <see cref="GroupRecipe.MaxDataBytes"/> bytes.
+    /// </summary>
     public ReadOnlyMemory<byte> Data { get; init; } = "null"u8.ToArray();
 
-    /// <summary>How much of the work the member gets, compared with others. Default 1, range 1 to 1,000.</summary>
+    /// <summary>Partitions are assigned in proportion to the weights of the members. Default 1, range 1 to 1,000.</summary>
     public int Weight { get; init; } = 1;
 
     /// <summary>
-    /// The lease. Default 30 s, range 500 ms to 24 h. Short: a pause makes the member leave. Long: after a crash its work waits for as long.
+    /// The lease's duration. Default 30 s, range 500 ms to 24 h. A member that stalls for this long is removed, and the partitions of a
+    /// member that crashes are unattended for up to this long.
     /// </summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Under which key the request may be repeated. Default none. A repetition is told of the same lease, made to last as if it were new.</summary>
+    /// <summary>The idempotency key. Default none. A retry renews and returns the lease of the first attempt.</summary>
     public KeyedRequest? Key { get; init; }
 
     internal void ThrowIfInvalid()
@@ -356,31 +381,35 @@ public sealed record JoinOptions
     }
 }
 
-/// <summary>What a reader of a group waits for; nothing by default.</summary>
-/// <param name="Members">How many members there must be at least; null if that does not matter.</param>
-/// <param name="After">The generation that the group's must be above; null if that does not matter.</param>
-/// <param name="Wait">How long to wait for that.</param>
+/// <summary>The condition that a read of a group waits for. By default the read returns at once.</summary>
+/// <param name="Members">The minimum number of members; null for any number.</param>
+/// <param name="After">The generation after which the membership must have changed; null to require no change.</param>
+/// <param name="Wait">How long to wait for the condition.</param>
 public sealed record GroupCondition(int? Members = null, long? After = null, TimeSpan Wait = default)
 {
-    internal bool Holds(GroupState state) => state.Members.Count >= (Members ?? 0) && (After is not { } known || HasChanged(state, known));
+    internal bool IsMetBy(GroupState state) =>
+        state.Members.Count >= (Members ?? 0) && (After is not { } lastGeneration || HasChanged(state, lastGeneration));
 
     /// <summary>
-    /// Whether something has happened since that generation. The number of a forgotten group rises with those of others; but where nobody was when the reader
-    /// last looked, and nobody is now, nothing has happened.
+    /// Whether the membership has changed since the client's last generation. A deleted group's generation also increases when other
+    /// groups are created or deleted. That is not a change for a client that last saw the group empty, which an even generation shows.
     /// </summary>
-    private static bool HasChanged(GroupState state, long known) => state.Generation > known && !(state.IsForgotten && known % 2 == 0);
+    private static bool HasChanged(GroupState state, long lastGeneration) =>
+        state.Generation > lastGeneration && !(state.IsDeleted && lastGeneration % 2 == 0);
 }
 
 /// <summary>A member's lease.</summary>
 /// <param name="Name">The group.</param>
 /// <param name="Member">The member's name.</param>
-/// <param name="Generation">That of the group: rises with every change of its members.</param>
-/// <param name="LeaseId">The secret that renews and gives back the lease.</param>
-/// <param name="FencingToken">Rises with everybody who joins the group.</param>
-/// <param name="Ttl">The lease lasts this long from the moment the request was sent that granted or renewed it, plus <paramref name="Waited"/>.</param>
-/// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for a renewal.</param>
-/// <param name="JoinedAt">Wall clock of the instance that granted it, for people to read.</param>
-/// <param name="ExpiresAt">Wall clock of this instance, for people to read.</param>
+/// <param name="Generation">The group's membership generation; see <see cref="GroupState.Generation"/>.</param>
+/// <param name="LeaseId">The secret that renews and releases the lease.</param>
+/// <param name="FencingToken">Increases with every join of the group.</param>
+/// <param name="Ttl">
+/// The lease is valid for this long plus <paramref name="Waited"/>, counted from when the client sent the join or renewal.
+/// </param>
+/// <param name="Waited">The time from the arrival of the join until its write was sent to ZooKeeper; zero for a renewal.</param>
+/// <param name="JoinedAt">The time of the join, on the wall clock of the instance that served it. For display only.</param>
+/// <param name="ExpiresAt">The expiry time, on this instance's wall clock. For display only.</param>
 public sealed record MemberLease(
     string Name,
     string Member,

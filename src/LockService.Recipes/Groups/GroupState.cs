@@ -4,14 +4,14 @@ namespace LockService.Recipes.Groups;
 
 /// <summary>A group and its members.</summary>
 /// <param name="Name">The group.</param>
-/// <param name="Generation">Rises with every change of the members, and never falls.</param>
-/// <param name="Members">In the order of their names.</param>
+/// <param name="Generation">Increases with every join, data update and departure, even if the group is deleted and re-created.</param>
+/// <param name="Members">The members, sorted by name.</param>
 public sealed record GroupState(string Name, long Generation, IReadOnlyList<GroupMember> Members)
 {
-    /// <summary>Whether nothing is kept of it, since nobody has been there for a while, or ever.</summary>
-    internal bool IsForgotten { get; init; }
+    /// <summary>Whether the group has no znode, because it has been empty for a while or never existed.</summary>
+    internal bool IsDeleted { get; init; }
 
-    /// <summary>The znodes of the members' leases.</summary>
+    /// <summary>The paths of the members' lease znodes.</summary>
     internal IReadOnlyList<string> LeasePaths { get; init; } = [];
 
     internal static ReadOnlyMemory<byte> ToUtf8(string json) => Encoding.UTF8.GetBytes(json);
@@ -19,16 +19,16 @@ public sealed record GroupState(string Name, long Generation, IReadOnlyList<Grou
     internal static string ToText(ReadOnlyMemory<byte> json) => Encoding.UTF8.GetString(json.Span);
 }
 
-/// <summary>A member as all can see it.</summary>
-/// <param name="Member">Its name.</param>
-/// <param name="Data">What it wants others to see, as JSON.</param>
-/// <param name="Weight">Its weight when work is shared.</param>
-/// <param name="JoinedAt">Since when; for people to read.</param>
-/// <param name="Remaining">About how much is left of its lease.</param>
+/// <summary>The public information about a member.</summary>
+/// <param name="Member">The member's name.</param>
+/// <param name="Data">The JSON data that the member has published.</param>
+/// <param name="Weight">The member's weight in the partition assignment.</param>
+/// <param name="JoinedAt">The wall clock time of the member's latest join. For display only.</param>
+/// <param name="Remaining">An estimate of the time until the member's lease expires.</param>
 public sealed record GroupMember(string Member, ReadOnlyMemory<byte> Data, int Weight, DateTimeOffset JoinedAt, TimeSpan Remaining);
 
-/// <summary>Something that happened in a group.</summary>
-/// <param name="Type">What happened.</param>
+/// <summary>A change in a group's membership.</summary>
+/// <param name="Type">The type of the change.</param>
 /// <param name="Name">The group.</param>
 public sealed record GroupEvent(GroupEventType Type, string Name) : CoordinationEvent
 {
@@ -38,34 +38,36 @@ public sealed record GroupEvent(GroupEventType Type, string Name) : Coordination
     /// <summary>The member's name; null for <see cref="GroupEventType.Resync"/>.</summary>
     public string? Member { get; init; }
 
-    /// <summary>What it wants others to see, as JSON.</summary>
+    /// <summary>The JSON data that the member has published.</summary>
     public ReadOnlyMemory<byte> Data { get; init; }
 
-    /// <summary>Its weight when work is shared.</summary>
+    /// <summary>The member's weight in the partition assignment.</summary>
     public int Weight { get; init; }
 
     /// <summary>The whole state; only for <see cref="GroupEventType.Resync"/>.</summary>
     public GroupState? State { get; init; }
 }
 
-/// <summary>What can happen in a group.</summary>
+/// <summary>The types of <see cref="GroupEvent"/>.</summary>
 public enum GroupEventType
 {
-    /// <summary>What happened until now may have been missed: the state as it is now. The first event of every new stream.</summary>
+    /// <summary>
+    /// A snapshot of the current state, which replaces events that may have been missed. Every new stream starts with one.
+    /// </summary>
     Resync,
 
-    /// <summary>There is a new member.</summary>
+    /// <summary>A new member joined.</summary>
     Joined,
 
-    /// <summary>A member has new data, or is another process than before.</summary>
+    /// <summary>A member updated its data, or rejoined with a new lease.</summary>
     Updated,
 
-    /// <summary>A member left.</summary>
+    /// <summary>A member left or was removed.</summary>
     Left,
 
-    /// <summary>A member's lease ran out.</summary>
+    /// <summary>A member's lease expired.</summary>
     Expired,
 
-    /// <summary>The members' work is shared in another way. Never told to listeners.</summary>
-    Shared,
+    /// <summary>The partition assignment changed. This only wakes assignment long polls, and never appears in an event stream.</summary>
+    AssignmentChanged,
 }

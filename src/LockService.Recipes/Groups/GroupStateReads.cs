@@ -5,15 +5,15 @@ using LockService.Recipes.Store.Reads;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// Looks at groups. All who ask for a group while looks are under way share the next one, so that a thousand members who wait for each other cost little
-/// more than one.
+/// Coalesces concurrent reads of a group. All requests that arrive while a read is in flight share the next read. Without this, every
+/// join would cause one full read of the group for each member that is long-polling it.
 /// </summary>
 internal sealed class GroupStateReads(StoreReader store, GroupReader reader) : BatchingQueue<GroupStateRead>(MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 
-    /// <summary>Reads a group. Reflects every change acknowledged before the call.</summary>
-    /// <exception cref="StoreUnavailableException">It could not be read in time.</exception>
+    /// <summary>Reads a group. The read is linearizable, because it starts after this call.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<GroupState> ReadAsync(LeaseResource group, CancellationToken cancellationToken)
     {
         var read = new GroupStateRead(group);
@@ -24,11 +24,11 @@ internal sealed class GroupStateReads(StoreReader store, GroupReader reader) : B
     protected override int CountFitting(Queue<GroupStateRead> waiting) => waiting.Count;
 
     protected override Task ProcessBatchAsync() =>
-        Task.WhenAll(CurrentBatch.GroupBy(read => read.Group.Path).Select(reads => ServeAsync([.. reads])));
+        Task.WhenAll(CurrentBatch.GroupBy(read => read.Group.Path).Select(reads => ReadGroupAsync([.. reads])));
 
     protected override void Fail(Exception failure) => CurrentBatch.ForEach(read => read.TrySetException(failure));
 
-    private async Task ServeAsync(GroupStateRead[] reads)
+    private async Task ReadGroupAsync(GroupStateRead[] reads)
     {
         try
         {
@@ -40,13 +40,13 @@ internal sealed class GroupStateReads(StoreReader store, GroupReader reader) : B
         }
         catch (CoordinationException e)
         {
-            // It is about this group only.
+            // The reads of other groups in the same batch are not affected.
             Array.ForEach(reads, read => read.TrySetException(e));
         }
     }
 }
 
-/// <summary>One caller who asks for a group.</summary>
+/// <summary>A pending request to read a group.</summary>
 internal sealed class GroupStateRead(LeaseResource group) : BatchedRequest<GroupState>
 {
     internal LeaseResource Group => group;

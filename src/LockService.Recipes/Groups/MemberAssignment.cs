@@ -2,76 +2,86 @@ using System.Text.Json.Serialization;
 
 namespace LockService.Recipes.Groups;
 
-/// <summary>The partitions of one member.</summary>
+/// <summary>One member's entry in the <see cref="PartitionAssignment"/>. Immutable.</summary>
 internal sealed record MemberAssignment
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The member's name.</summary>
     public required string Member { get; init; }
 
-    /// <summary>The node of its lease, as of its last call.</summary>
+    /// <summary>The name of the lease znode that the member had at its last assignment request.</summary>
     public required string Lease { get; init; }
 
-    /// <summary>Its weight.</summary>
+    /// <summary>The member's weight; see <see cref="JoinOptions.Weight"/>.</summary>
     public required int Weight { get; init; }
 
-    /// <summary>The partitions that it works on, by number.</summary>
-    public IReadOnlyList<PartitionHold> Held { get; init; } = [];
+    /// <summary>The partitions that the member may work on, sorted by number.</summary>
+    public IReadOnlyList<OwnedPartition> Held { get; init; } = [];
 
-    /// <summary>Those that it is to give up and has not sent back yet. They are its own until then.</summary>
-    public IReadOnlyList<PartitionHold> Revoked { get; init; } = [];
+    /// <summary>The partitions that the member was asked to release. It owns them until it has done so.</summary>
+    public IReadOnlyList<OwnedPartition> Revoked { get; init; } = [];
 
-    /// <summary>How many partitions nobody else can have.</summary>
+    /// <summary>The number of partitions that the member owns, including revoked ones.</summary>
     [JsonIgnore]
-    internal int Count => Held.Count + Revoked.Count;
+    internal int OwnedCount => Held.Count + Revoked.Count;
 
-    /// <summary>The share without what the member has sent back. What is not its own, or not under that token, does not count.</summary>
-    internal MemberAssignment Without(IReadOnlyList<PartitionHold> released)
+    /// <summary>
+    /// Removes released partitions. A release is ignored unless the member owns the partition with exactly that token, so a duplicate or
+    /// delayed release is harmless.
+    /// </summary>
+    /// <returns>The same object if nothing changes.</returns>
+    internal MemberAssignment Release(IReadOnlyList<OwnedPartition> partitions)
     {
-        if (released.Count == 0)
+        if (partitions.Count == 0)
         {
             return this;
         }
 
-        HashSet<PartitionHold> gone = [.. released];
-        return Held.Concat(Revoked).Any(gone.Contains)
+        HashSet<OwnedPartition> released = [.. partitions];
+        return Held.Concat(Revoked).Any(released.Contains)
             ? this with
             {
-                Held = [.. Held.Where(one => !gone.Contains(one))],
-                Revoked = [.. Revoked.Where(one => !gone.Contains(one))],
+                Held = [.. Held.Where(owned => !released.Contains(owned))],
+                Revoked = [.. Revoked.Where(owned => !released.Contains(owned))],
             }
             : this;
     }
 
-    /// <summary>The share of the same member after its restart: the partitions stay with it, under a token that its former self does not have.</summary>
-    internal MemberAssignment TakenOverBy(MemberAssignment successor, long token) =>
-        successor with
+    /// <summary>
+    /// Moves all partitions to the new lease of a member that has rejoined. They get a new token, which fences off the member's previous
+    /// process in case it is still running.
+    /// </summary>
+    internal MemberAssignment TransferTo(MemberAssignment rejoined, long token) =>
+        rejoined with
         {
-            Held = Ordered(Held.Concat(Revoked).Select(one => one with { FencingToken = token })),
+            Held = Sorted(Held.Concat(Revoked).Select(owned => owned with { FencingToken = token })),
         };
 
-    /// <summary>The share after the member was told of it, who is to have so many partitions.</summary>
-    /// <param name="quota">How many.</param>
-    /// <param name="free">The partitions that nobody has; those that the member takes are taken out.</param>
-    /// <param name="token">The token of what it gets.</param>
-    internal MemberAssignment Balanced(int quota, Queue<int> free, long token)
+    /// <summary>Revokes the partitions above the member's target, or assigns free partitions up to the target.</summary>
+    /// <param name="target">The number of partitions that the member should own.</param>
+    /// <param name="free">The partitions without an owner. Partitions that this method assigns are dequeued.</param>
+    /// <param name="token">The fencing token for newly assigned partitions.</param>
+    /// <returns>The same object if nothing changes.</returns>
+    internal MemberAssignment Rebalance(int target, Queue<int> free, long token)
     {
-        int surplus = Math.Max(0, Count - quota);
+        int surplus = Math.Max(0, OwnedCount - target);
         if (surplus > Revoked.Count)
         {
-            int kept = Count - surplus;
+            int kept = OwnedCount - surplus;
             return this with { Held = [.. Held.Take(kept)], Revoked = [.. Revoked, .. Held.Skip(kept)] };
         }
 
-        // What it need not give up after all it gets anew: it may have sent that back already, and the word must not count when it comes.
-        IEnumerable<int> back = Revoked.Skip(surplus).Select(one => one.Partition);
-        int missing = Math.Min(quota - Count, free.Count);
-        PartitionHold[] got =
+        // If the target has risen, some revocations are cancelled. The member's release of such a partition may already be in flight, and
+        // would free a partition that the member is working on again. So the partition gets a new token, which that release cannot match.
+        IEnumerable<int> restored = Revoked.Skip(surplus).Select(owned => owned.Partition);
+        int fromFree = Math.Clamp(target - OwnedCount, 0, free.Count);
+        OwnedPartition[] added =
         [
-            .. back.Concat(Enumerable.Range(0, Math.Max(0, missing)).Select(_ => free.Dequeue()))
-                .Select(partition => new PartitionHold(partition, token)),
+            .. restored
+                .Concat(Enumerable.Range(0, fromFree).Select(_ => free.Dequeue()))
+                .Select(partition => new OwnedPartition(partition, token)),
         ];
-        return got.Length == 0 ? this : this with { Held = Ordered(Held.Concat(got)), Revoked = [.. Revoked.Take(surplus)] };
+        return added.Length == 0 ? this : this with { Held = Sorted(Held.Concat(added)), Revoked = [.. Revoked.Take(surplus)] };
     }
 
-    private static PartitionHold[] Ordered(IEnumerable<PartitionHold> holds) => [.. holds.OrderBy(one => one.Partition)];
+    private static OwnedPartition[] Sorted(IEnumerable<OwnedPartition> partitions) => [.. partitions.OrderBy(owned => owned.Partition)];
 }

@@ -9,20 +9,21 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// What happens among the members of a group. Only the nodes that bear their names count: leases come and go while a member restarts, and change with
-/// every renewal.
+/// Turns changes of a group's member znodes into <see cref="GroupEvent"/>s. Lease znodes are ignored, because they change with every
+/// renewal and are replaced by a rejoin. Not thread-safe; the base class serializes calls.
 /// </summary>
 internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, LeaseResource group) : Feed<GroupEvent>(group.Path)
 {
+    /// <summary>The published state of each member, by the name of its member znode.</summary>
     private readonly Dictionary<string, (MemberRecord Record, long Zxid)> _members = [];
 
-    /// <summary>Nodes whose deletion is about to be reported, and was no member's own doing.</summary>
+    /// <summary>The member znodes for which an expiry <see cref="EndingNotice"/> has arrived. Their deletion is the next event.</summary>
     private readonly HashSet<string> _expired = [];
 
     private Deadline _nextPrioritization;
 
-    /// <summary>Whether it also tells that the work is shared in another way.</summary>
-    internal bool TellsOfWork { get; init; }
+    /// <summary>Whether the feed also publishes <see cref="GroupEventType.AssignmentChanged"/>.</summary>
+    internal bool ReportsAssignmentChanges { get; init; }
 
     protected override GroupEvent Resync => new(GroupEventType.Resync, group.Name);
 
@@ -45,35 +46,35 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
     {
         if (name.Length == 0)
         {
-            if (TellsOfWork && type == WatchEventType.NodeDataChanged)
+            if (ReportsAssignmentChanges && type == WatchEventType.NodeDataChanged)
             {
-                Log.Append(new GroupEvent(GroupEventType.Shared, group.Name));
+                Log.Append(new GroupEvent(GroupEventType.AssignmentChanged, group.Name));
             }
         }
-        else if (EndingNotice.Parse(name) is (var ending, LockEventType.Expired))
+        else if (EndingNotice.Parse(name) is (var expiredNode, LockEventType.Expired))
         {
-            if (type == WatchEventType.NodeCreated && IsWanted(ending))
+            if (type == WatchEventType.NodeCreated && IsWanted(expiredNode))
             {
-                _expired.Add(ending);
+                _expired.Add(expiredNode);
             }
         }
         else if (IsWanted(name))
         {
-            // One that is there although it was deleted has come again since, and is told as changed.
+            // The znodes were read after the event. If a deleted znode exists again, the member has rejoined and is reported as updated.
             bool hasExpired = type == WatchEventType.NodeDeleted && _expired.Remove(name);
             if (nodes.TryGetValue(name, out NodeData? node) && MemberRecord.Parse(node.Data) is { } record)
             {
-                bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) before);
+                bool isKnown = _members.TryGetValue(name, out (MemberRecord Record, long Zxid) previous);
                 _members[name] = (record, node.Stat.ModifiedZxid);
                 observer.Prioritize(group.Child(record.Lease));
-                if (before.Zxid != node.Stat.ModifiedZxid)
+                if (previous.Zxid != node.Stat.ModifiedZxid)
                 {
-                    Tell(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
+                    Publish(isKnown ? GroupEventType.Updated : GroupEventType.Joined, name, record);
                 }
             }
-            else if (type == WatchEventType.NodeDeleted && _members.Remove(name, out (MemberRecord Record, long Zxid) left))
+            else if (type == WatchEventType.NodeDeleted && _members.Remove(name, out (MemberRecord Record, long Zxid) departed))
             {
-                Tell(hasExpired ? GroupEventType.Expired : GroupEventType.Left, name, left.Record);
+                Publish(hasExpired ? GroupEventType.Expired : GroupEventType.Left, name, departed.Record);
             }
         }
     }
@@ -93,7 +94,7 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
         return null;
     }
 
-    private void Tell(GroupEventType type, string node, MemberRecord record) =>
+    private void Publish(GroupEventType type, string node, MemberRecord record) =>
         Log.Append(
             new GroupEvent(type, group.Name)
             {

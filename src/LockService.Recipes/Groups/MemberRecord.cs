@@ -8,47 +8,47 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// The data of the node that bears a member's name: what others see of the member, and which lease it has. The node comes, changes and goes in the
-/// transactions that begin, replace and end that lease. So a name is one member's at a time, and a member that restarts is seen to change, not to leave.
+/// The content of a member znode. The znode is named after the member, and is created, updated and deleted in the same transactions that
+/// grant, replace and end the member's lease. So each name has one lease at a time, and a rejoin appears as an update.
 /// </summary>
 internal sealed record MemberRecord
 {
     /// <summary>Appended to a member's name to form its znode name. No other child of a group's znode ends with it.</summary>
-    private const char Mark = '=';
+    private const char Suffix = '=';
 
-    /// <summary>The node of its lease, in the same directory.</summary>
+    /// <summary>The name of the member's lease znode, which is a sibling of the member znode.</summary>
     public required string Lease { get; init; }
 
-    /// <summary>Its weight when work is shared.</summary>
+    /// <summary>The member's weight in the partition assignment.</summary>
     public required int Weight { get; init; }
 
-    /// <summary>What it wants others to see, as JSON.</summary>
+    /// <summary>The JSON data that the member has published.</summary>
     public required string Data { get; init; }
 
-    /// <summary>The wall clock of the instance at which it joined, for people to read.</summary>
+    /// <summary>The time of the join, on the wall clock of the instance that served it. For display only.</summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>The node of a member.</summary>
-    internal static string NodeOf(string member) => ResourceName.ToNode(member) + Mark;
+    /// <summary>Returns the name of a member's znode.</summary>
+    internal static string NodeOf(string member) => ResourceName.ToNode(member) + Suffix;
 
-    /// <summary>The member whose node it is; null if it is something else.</summary>
-    internal static string? MemberOf(string node) => node.EndsWith(Mark) ? ResourceName.OfNode(node[..^1]) : null;
+    /// <summary>The inverse of <see cref="NodeOf"/>; null if the znode is not a member znode.</summary>
+    internal static string? MemberOf(string node) => node.EndsWith(Suffix) ? ResourceName.OfNode(node[..^1]) : null;
 
     /// <summary>
     /// Adds an update of the member's data to a write. The write also creates and deletes a sibling znode, because the group's generation
     /// is derived from the last change to its children.
     /// </summary>
-    internal void AddDataUpdate(AtomicWrite unit, LeaseResource group, string member, string data)
+    internal void AddDataUpdate(AtomicWrite write, LeaseResource group, string member, string data)
     {
         string node = group.Child(NodeOf(member));
-        using AtomicWrite.ChargeScope charge = unit.ChargeAs(QuotaClass.Lease);
-        unit.Touch(node, (this with { Data = data }).ToBytes(), previousBytes: ToBytes().Length);
-        unit.Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);
+        using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Lease);
+        write.Touch(node, (this with { Data = data }).ToBytes(), previousBytes: ToBytes().Length);
+        write.Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);
     }
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, MemberRecordJson.Default.MemberRecord);
 
-    /// <summary>Parses a node's data; null if a client wrote something else there, past the service.</summary>
+    /// <returns>Null if the data is not a member record, for example because it was written directly in ZooKeeper.</returns>
     internal static MemberRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, MemberRecordJson.Default.MemberRecord);
 }
 

@@ -4,110 +4,113 @@ using System.Text.Json.Serialization;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// Who works on which partition, as it is written in the group's directory. All members that asked share the work by their weights, each part
-/// rounded up or down, and as little as possible moves.
+/// The owners of a group's partitions, as stored in the group's znode. Partitions are distributed in proportion to the weights of the
+/// members that have requested an assignment, and as few as possible move in a rebalance.
 /// </summary>
 /// <remarks>
-/// 1. A member that has less than its part takes what is free, in a call of its own: nobody is given what it has not asked for.
-/// 2. One that has more is told to give up the rest, and keeps it until it sends it back. Then it is free, and so is all that a member had whose lease has
-/// ended.
-/// 3. Whatever a member gets, it gets under a token that is higher than all before. So a word that comes late, about an earlier hold, means nothing.
-/// <para>All this is computed from one state and written on condition of it: two instances cannot come to different results.</para>
+/// <para>Immutable and free of I/O; <see cref="AssignmentWriter"/> stores each new state with a version check. Invariants:</para>
+/// <list type="bullet">
+/// <item>A partition has at most one owner. It becomes free only when its owner releases it or is no longer a member.</item>
+/// <item>A member's partitions change only in that member's own request, so the response reports every change to it.</item>
+/// <item>Each assignment of a partition has a higher fencing token than the one before.</item>
+/// </list>
 /// </remarks>
-/// <param name="partitions">How many there are; 0 before anybody has asked.</param>
-/// <param name="shares">Of those who asked, the first one first.</param>
-internal sealed class PartitionAssignment(int partitions, IReadOnlyList<MemberAssignment> shares)
+/// <param name="partitions">The partition count; 0 before the first assignment request.</param>
+/// <param name="members">The members that have requested an assignment, in the order of their first requests.</param>
+internal sealed class PartitionAssignment(int partitions, IReadOnlyList<MemberAssignment> members)
 {
     internal static readonly PartitionAssignment None = new(0, []);
 
-    private int[]? _quotas;
+    private int[]? _targets;
 
     public int Partitions => partitions;
 
-    public IReadOnlyList<MemberAssignment> Shares => shares;
+    [JsonPropertyName("shares")]
+    public IReadOnlyList<MemberAssignment> Members => members;
 
-    /// <summary>Parses what <see cref="ToBytes"/> has written; nothing if there is none.</summary>
+    /// <summary>The number of partitions that each member should own, in the order of <see cref="Members"/>.</summary>
+    private int[] Targets => _targets ??= ComputeTargets();
+
+    /// <summary>Parses the output of <see cref="ToBytes"/>. Empty data yields <see cref="None"/>.</summary>
     internal static PartitionAssignment Parse(ReadOnlySpan<byte> data) =>
         data.IsEmpty ? None : JsonSerializer.Deserialize(data, PartitionAssignmentJson.Default.PartitionAssignment) ?? None;
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, PartitionAssignmentJson.Default.PartitionAssignment);
 
-    /// <summary>The share of a lease, and whether there is more to come once others have given it up; null if the lease has none.</summary>
-    internal (MemberAssignment MemberAssignment, bool IsOwed)? Find(string lease)
+    /// <summary>Returns the entry with this lease, and whether it owns fewer partitions than it should; null if there is none.</summary>
+    internal (MemberAssignment Member, bool IsBelowTarget)? Find(string lease)
     {
-        for (int place = 0; place < shares.Count; place++)
+        for (int i = 0; i < members.Count; i++)
         {
-            if (shares[place].Lease == lease)
+            if (members[i].Lease == lease)
             {
-                return (shares[place], shares[place].Count < Quotas[place]);
+                return (members[i], members[i].OwnedCount < Targets[i]);
             }
         }
 
         return null;
     }
 
-    /// <summary>Serves calls of members, together.</summary>
-    /// <param name="calls">For each call its member's share if it has none yet, and what it sends back.</param>
-    /// <param name="isMember">Whether there is a member of that name. If not, its lease has ended, and it has nothing any more.</param>
-    /// <param name="token">Higher than all tokens before.</param>
+    /// <summary>Applies a batch of assignment requests: drops departed members, applies the releases, and rebalances each caller.</summary>
+    /// <param name="requests">For each request, the caller's entry without partitions, and the partitions that it releases.</param>
+    /// <param name="isMember">Whether the group still has a member with this name.</param>
+    /// <param name="token">The fencing token for newly assigned partitions. It must be higher than all earlier tokens.</param>
     /// <returns>The same object if nothing changes.</returns>
-    internal PartitionAssignment Serve(
-        IReadOnlyList<(MemberAssignment Newcomer, IReadOnlyList<PartitionHold> Released)> calls,
+    internal PartitionAssignment Apply(
+        IReadOnlyList<(MemberAssignment Caller, IReadOnlyList<OwnedPartition> Released)> requests,
         Func<string, bool> isMember,
         long token
     )
     {
-        List<MemberAssignment> all = [.. shares.Where(share => isMember(share.Member))];
-        Dictionary<string, int> places = all.Index().ToDictionary(one => one.Item.Member, one => one.Index);
-        foreach ((MemberAssignment caller, IReadOnlyList<PartitionHold> released) in calls)
+        List<MemberAssignment> entries = [.. members.Where(entry => isMember(entry.Member))];
+        Dictionary<string, int> indexByName = entries.Index().ToDictionary(pair => pair.Item.Member, pair => pair.Index);
+        foreach ((MemberAssignment caller, IReadOnlyList<OwnedPartition> released) in requests)
         {
-            if (places.TryAdd(caller.Member, all.Count))
+            if (indexByName.TryGetValue(caller.Member, out int index))
             {
-                all.Add(caller);
+                MemberAssignment current = entries[index];
+                entries[index] = current.Lease == caller.Lease ? current.Release(released) : current.TransferTo(caller, token);
             }
             else
             {
-                MemberAssignment present = all[places[caller.Member]];
-                all[places[caller.Member]] = present.Lease == caller.Lease ? present.Without(released) : present.TakenOverBy(caller, token);
+                indexByName.Add(caller.Member, entries.Count);
+                entries.Add(caller);
             }
         }
 
-        int[] quotas = new PartitionAssignment(partitions, all).Quotas;
-        var free = new Queue<int>(
-            Enumerable.Range(0, partitions).Except(all.SelectMany(share => share.Held.Concat(share.Revoked)).Select(one => one.Partition))
-        );
-        foreach (int place in calls.Select(call => places[call.Newcomer.Member]).Distinct())
+        int[] targets = new PartitionAssignment(partitions, entries).Targets;
+        IEnumerable<OwnedPartition> taken = entries.SelectMany(entry => entry.Held.Concat(entry.Revoked));
+        var free = new Queue<int>(Enumerable.Range(0, partitions).Except(taken.Select(owned => owned.Partition)));
+        foreach (int index in requests.Select(request => indexByName[request.Caller.Member]).Distinct())
         {
-            all[place] = all[place].Balanced(quotas[place], free, token);
+            entries[index] = entries[index].Rebalance(targets[index], free, token);
         }
 
-        return all.Count == shares.Count && all.Zip(shares).All(pair => ReferenceEquals(pair.First, pair.Second))
+        return entries.Count == members.Count && entries.Zip(members).All(pair => ReferenceEquals(pair.First, pair.Second))
             ? this
-            : new PartitionAssignment(partitions, all);
+            : new PartitionAssignment(partitions, entries);
     }
 
     /// <summary>
-    /// How many partitions each is to have. What the rounding leaves goes to those who have more than their part rounded down anyway, then to those who
-    /// lack most.
+    /// Apportions the partitions by the largest remainder method. Each member gets its proportional number, rounded down. The leftover
+    /// partitions go first to members that already own more than that, which avoids moving them, and then to the largest remainders.
     /// </summary>
-    private int[] Quotas => _quotas ??= NewQuotas();
-
-    private int[] NewQuotas()
+    private int[] ComputeTargets()
     {
-        long weights = shares.Sum(share => (long)share.Weight);
-        int[] quotas = [.. shares.Select(share => (int)(partitions * (long)share.Weight / weights))];
-        IEnumerable<int> first =
-            from place in Enumerable.Range(0, shares.Count)
-            let rest = partitions * (long)shares[place].Weight % weights
-            where rest > 0
-            orderby shares[place].Count > quotas[place] descending, rest descending
-            select place;
-        foreach (int place in first.Take(partitions - quotas.Sum()).ToArray())
+        long totalWeight = members.Sum(member => (long)member.Weight);
+        int[] targets = [.. members.Select(member => (int)(partitions * (long)member.Weight / totalWeight))];
+        IEnumerable<int> candidates =
+            from index in Enumerable.Range(0, members.Count)
+            let remainder = partitions * (long)members[index].Weight % totalWeight
+            where remainder > 0
+            orderby members[index].OwnedCount > targets[index] descending, remainder descending
+            select index;
+        foreach (int index in candidates.Take(partitions - targets.Sum()).ToArray())
         {
-            quotas[place]++;
+            targets[index]++;
         }
 
-        return quotas;
+        return targets;
     }
 }
 

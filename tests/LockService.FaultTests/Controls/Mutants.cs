@@ -206,8 +206,8 @@ internal static class Mutants
             [
                 new(
                     Recipes + "Groups/PartitionAssignment.cs",
-                    "all.SelectMany(share => share.Held.Concat(share.Revoked))",
-                    "all.SelectMany(share => share.Held)"
+                    "entries.SelectMany(entry => entry.Held.Concat(entry.Revoked))",
+                    "entries.SelectMany(entry => entry.Held)"
                 ),
             ],
         },

@@ -12,25 +12,25 @@ namespace LockService.FaultTests.Workloads;
 internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Groups = 2;
-    private const int MembersOfEach = 5;
+    private const int MembersPerGroup = 5;
     private const int Partitions = 16;
 
     private readonly WorkHistory _history = new(start);
     private int _processes;
-    private int _open;
+    private int _unresolved;
 
     public string Name => "groups";
 
     public long Operations => caller.Operations;
 
-    public IReadOnlyDictionary<string, int> Unknown => new Dictionary<string, int> { ["unresolved"] = _open };
+    public IReadOnlyDictionary<string, int> Unknown => new Dictionary<string, int> { ["unresolved"] = _unresolved };
 
     public Task RunAsync(CancellationToken stop) =>
         Task.WhenAll([
             .. from @group in Enumerable.Range(0, Groups)
-            from member in Enumerable.Range(0, MembersOfEach)
-            select LiveAsync(PathOf(@group), $"member-{member}", new Random(seed + (@group * MembersOfEach) + member), stop),
-            .. Enumerable.Range(0, Groups).Select(@group => LookAsync(PathOf(@group), stop)),
+            from member in Enumerable.Range(0, MembersPerGroup)
+            select RunMemberAsync(PathOf(@group), $"member-{member}", new Random(seed + (@group * MembersPerGroup) + member), stop),
+            .. Enumerable.Range(0, Groups).Select(@group => ObserveAsync(PathOf(@group), stop)),
         ]);
 
     public async Task<bool> HasSettledAsync()
@@ -53,7 +53,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
 
     private static string PathOf(int group) => string.Create(CultureInfo.InvariantCulture, $"/v1/groups/group-{group}");
 
-    private async Task LiveAsync(string path, string name, Random random, CancellationToken stop)
+    private async Task RunMemberAsync(string path, string name, Random random, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -65,7 +65,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
             );
             TimeSpan sent = member.Now;
             if (
-                await AskAsync(
+                await PostAsync(
                     random,
                     $"{path}/join",
                     new
@@ -88,7 +88,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
                 member.Stop();
                 if (random.Next(3) == 0)
                 {
-                    await AskAsync(random, $"{path}/leave", new { leaseId });
+                    await PostAsync(random, $"{path}/leave", new { leaseId });
                 }
             }
 
@@ -104,7 +104,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         while (!end.IsCancellationRequested)
         {
             int wait = random.Next(2) * random.Next(1, 1_000);
-            Reply? reply = await AskAsync(
+            Reply? reply = await PostAsync(
                 random,
                 $"{path}/assignment",
                 new
@@ -143,7 +143,7 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         {
             await ServiceCaller.PauseAsync((int)ttl / 5, (int)ttl / 3);
             TimeSpan sent = member.Now;
-            if (!end.IsCancellationRequested && await AskAsync(random, $"{path}/renew", new { leaseId }, end) is { } renewed)
+            if (!end.IsCancellationRequested && await PostAsync(random, $"{path}/renew", new { leaseId }, end) is { } renewed)
             {
                 member.Granted(sent, TimeSpan.FromMilliseconds(renewed.Number("ttlMs")));
             }
@@ -151,13 +151,13 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
     }
 
     /// <summary>Polls the group, and checks that its generation never decreases.</summary>
-    private async Task LookAsync(string path, CancellationToken stop)
+    private async Task ObserveAsync(string path, CancellationToken stop)
     {
         long generation = 0;
-        for (int look = 0; !stop.IsCancellationRequested; look++)
+        for (int poll = 0; !stop.IsCancellationRequested; poll++)
         {
-            string query = look % 2 == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"?after={generation}&waitMs=500");
-            if (await caller.GetAsync(look, path + query) is { Status: HttpStatusCode.OK } state)
+            string query = poll % 2 == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"?after={generation}&waitMs=500");
+            if (await caller.GetAsync(poll, path + query) is { Status: HttpStatusCode.OK } state)
             {
                 if (state.Number("generation") < generation)
                 {
@@ -172,13 +172,13 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
     }
 
     /// <returns>The response on success, otherwise null. If the lease is lost, <paramref name="end"/> is cancelled.</returns>
-    private async Task<Reply?> AskAsync(Random random, string path, object body, CancellationTokenSource? end = null, int waitMs = 0)
+    private async Task<Reply?> PostAsync(Random random, string path, object body, CancellationTokenSource? end = null, int waitMs = 0)
     {
         Reply? reply = await caller.PostAsync(random.Next(caller.Count), path, body, wait: TimeSpan.FromMilliseconds(waitMs));
         CallOutcome outcome = caller.Judge(reply, path, 410, 429);
         if (outcome == CallOutcome.Unknown)
         {
-            Interlocked.Increment(ref _open);
+            Interlocked.Increment(ref _unresolved);
         }
 
         if (reply?.Status == HttpStatusCode.Gone)

@@ -14,77 +14,78 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
     /// <summary>The kinds of write, with and without an idempotency key.</summary>
     public enum Change
     {
-        Joining,
-        KeyedJoining,
-        JoiningAgain,
-        NewData,
-        KeyedNewData,
-        Leaving,
-        KeyedLeaving,
-        FirstWork,
-        WorkGivenBack,
-        KeyedWorkGivenBack,
+        Join,
+        KeyedJoin,
+        Rejoin,
+        UpdateData,
+        KeyedUpdateData,
+        Leave,
+        KeyedLeave,
+        FirstAssignment,
+        ReleasePartitions,
+        KeyedReleasePartitions,
     }
 
     [Theory]
-    [InlineData(Change.Joining)]
-    [InlineData(Change.KeyedJoining)]
-    [InlineData(Change.JoiningAgain)]
-    [InlineData(Change.NewData)]
-    [InlineData(Change.KeyedNewData)]
-    [InlineData(Change.Leaving)]
-    [InlineData(Change.KeyedLeaving)]
-    [InlineData(Change.FirstWork)]
-    [InlineData(Change.WorkGivenBack)]
-    [InlineData(Change.KeyedWorkGivenBack)]
+    [InlineData(Change.Join)]
+    [InlineData(Change.KeyedJoin)]
+    [InlineData(Change.Rejoin)]
+    [InlineData(Change.UpdateData)]
+    [InlineData(Change.KeyedUpdateData)]
+    [InlineData(Change.Leave)]
+    [InlineData(Change.KeyedLeave)]
+    [InlineData(Change.FirstAssignment)]
+    [InlineData(Change.ReleasePartitions)]
+    [InlineData(Change.KeyedReleasePartitions)]
     public Task Write_is_applied_exactly_once_despite_a_lost_request_reply_or_session(Change change) =>
         underLosses(
             async (loss, sequenceZnodeVersions) =>
             {
                 await using TestInstance instance = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: sequenceZnodeVersions);
-                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                await using TestInstance otherInstance = await TestInstance.StartAsync(zookeeper, instance.Chroot);
                 KeyedRequest? key = $"{change}".StartsWith("Keyed", StringComparison.Ordinal) ? IdempotentRequestsTests.Request("k") : null;
                 await instance.Counters.IncrementAsync(
                     "other",
                     new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") },
                     default
                 );
-                MemberLease other = await GroupTests.JoinedAsync(elsewhere.Groups, "b");
-                MemberLease? member = change is Change.Joining or Change.KeyedJoining
+                MemberLease other = await GroupTests.JoinedAsync(otherInstance.Groups, "b");
+                MemberLease? member = change is Change.Join or Change.KeyedJoin
                     ? null
-                    : await GroupTests.JoinedAsync(elsewhere.Groups, "a", "1");
-                PartitionHold[] revoked = change < Change.WorkGivenBack ? [] : await RevokedAsync(elsewhere.Groups, member!, other);
+                    : await GroupTests.JoinedAsync(otherInstance.Groups, "a", "1");
+                OwnedPartition[] revoked =
+                    change < Change.ReleasePartitions ? [] : await RevokedAsync(otherInstance.Groups, member!, other);
 
                 Func<Task?, Task> lose = Losses.Arrange(instance, loss);
                 Task<string> call = CallAsync(instance.Groups, change, member?.LeaseId ?? "", revoked, key);
                 await lose(null);
-                string answer = await Eventually.CompletesAsync("the call completes", call);
+                string outcome = await Eventually.CompletesAsync("the call completes", call);
 
-                Assert.Equal("done", answer);
-                GroupState state = await elsewhere.Groups.GetAsync("g", new GroupCondition(), default);
-                string seen = string.Join(' ', state.Members.Select(one => $"{one.Member}{Encoding.UTF8.GetString(one.Data.Span)}"));
+                Assert.Equal("done", outcome);
+                GroupState state = await otherInstance.Groups.GetAsync("g", new GroupCondition(), default);
+                string members = string.Join(' ', state.Members.Select(one => $"{one.Member}{Encoding.UTF8.GetString(one.Data.Span)}"));
                 Assert.Equal(
                     change switch
                     {
-                        Change.Leaving or Change.KeyedLeaving => "bnull",
-                        Change.FirstWork or Change.WorkGivenBack or Change.KeyedWorkGivenBack => "a1 bnull",
+                        Change.Leave or Change.KeyedLeave => "bnull",
+                        Change.FirstAssignment or Change.ReleasePartitions or Change.KeyedReleasePartitions => "a1 bnull",
                         _ => "a2 bnull",
                     },
-                    seen
+                    members
                 );
-                if (change >= Change.FirstWork)
+                if (change >= Change.FirstAssignment)
                 {
-                    int free = change == Change.FirstWork ? 0 : 2;
-                    Assert.Equal(free, (await AssignedAsync(elsewhere.Groups, other.LeaseId, [])).Held.Count);
+                    int free = change == Change.FirstAssignment ? 0 : 2;
+                    Assert.Equal(free, (await AssignedAsync(otherInstance.Groups, other.LeaseId, [])).Held.Count);
                 }
             }
         );
 
     /// <summary>
-    /// Assigns all partitions to the first member, then has the second member request its share. Returns the partitions revoked from the
+    /// Assigns all partitions to the first member, then has the second member request an assignment. Returns the partitions revoked from the
     /// first.
     /// </summary>
-    private static async Task<PartitionHold[]> RevokedAsync(GroupRecipe groups, MemberLease member, MemberLease other)
+    private static async Task<OwnedPartition[]> RevokedAsync(GroupRecipe groups, MemberLease member, MemberLease other)
     {
         await AssignedAsync(groups, member.LeaseId, []);
         await AssignedAsync(groups, other.LeaseId, []);
@@ -94,7 +95,7 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
     private static async Task<AssignmentResult.Assigned> AssignedAsync(
         GroupRecipe groups,
         string leaseId,
-        PartitionHold[] released,
+        OwnedPartition[] released,
         KeyedRequest? key = null
     ) =>
         Assert.IsType<AssignmentResult.Assigned>(
@@ -115,13 +116,13 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
         GroupRecipe groups,
         Change change,
         string leaseId,
-        PartitionHold[] revoked,
+        OwnedPartition[] revoked,
         KeyedRequest? key
     )
     {
         switch (change)
         {
-            case Change.Joining or Change.KeyedJoining or Change.JoiningAgain:
+            case Change.Join or Change.KeyedJoin or Change.Rejoin:
                 return
                     await groups.JoinAsync(
                         "g",
@@ -134,14 +135,14 @@ public abstract class EveryGroupWriteTests(ZooKeeperFixture zookeeper, LossRunne
                         default
                     )
                         is null
-                    ? "refused"
+                    ? "rejected"
                     : "done";
-            case Change.NewData or Change.KeyedNewData:
-                return await groups.RenewAsync("g", leaseId, null, "2"u8.ToArray(), key, default) is null ? "refused" : "done";
-            case Change.Leaving or Change.KeyedLeaving:
-                return await groups.LeaveAsync("g", leaseId, key) ? "done" : "refused";
+            case Change.UpdateData or Change.KeyedUpdateData:
+                return await groups.RenewAsync("g", leaseId, null, "2"u8.ToArray(), key, default) is null ? "rejected" : "done";
+            case Change.Leave or Change.KeyedLeave:
+                return await groups.LeaveAsync("g", leaseId, key) ? "done" : "rejected";
             default:
-                int expected = change == Change.FirstWork ? 4 : 2;
+                int expected = change == Change.FirstAssignment ? 4 : 2;
                 int held = (await AssignedAsync(groups, leaseId, revoked, key)).Held.Count;
                 return held == expected ? "done" : $"{held} partitions";
         }

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Groups;
 
-/// <summary>Group membership. Partition assignment is tested in <see cref="GroupWorkTests"/>.</summary>
+/// <summary>Group membership. Partition assignment is tested in <see cref="GroupAssignmentTests"/>.</summary>
 public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
@@ -55,7 +55,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         MemberLease before = await JoinedAsync(one, "a", "1");
         using Subscription<GroupEvent> events = await two.ListenAsync("g", null, default);
         await events.ReadAsync(s_long, default);
-        using Subscription<LockEvent> ofLease = (await _instances.Start().Locks.ListenToLeaseAsync(before.LeaseId, default))!;
+        using Subscription<LockEvent> leaseEvents = (await _instances.Start().Locks.ListenToLeaseAsync(before.LeaseId, default))!;
 
         MemberLease after = await JoinedAsync(two, "a", "2");
 
@@ -63,10 +63,13 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Assert.False(await one.LeaveAsync("g", before.LeaseId, null));
         Assert.NotNull(await one.RenewAsync("g", after.LeaseId, null, null, null, default));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
-        Assert.True(after.FencingToken > before.FencingToken && after.Generation > before.Generation, "numbers rise");
+        Assert.True(
+            after.FencingToken > before.FencingToken && after.Generation > before.Generation,
+            "The token and the generation must increase."
+        );
         Assert.Equal(
             LockEventType.Revoked,
-            Assert.Single(await Eventually.CompletesAsync("the old lease reports its end", ofLease.ReadAsync(s_long, default))).Type
+            Assert.Single(await Eventually.CompletesAsync("the old lease reports its end", leaseEvents.ReadAsync(s_long, default))).Type
         );
         await two.LeaveAsync("g", after.LeaseId, null);
         Assert.Equal([(GroupEventType.Updated, "a", "2"), (GroupEventType.Left, "a", "2")], await ReadAsync(events, 2));
@@ -122,24 +125,24 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             );
             await groups.JoinAsync("other", new JoinOptions { Member = "x" }, default);
 
-            GroupState forgotten = await StateAsync(groups);
-            TimeSpan asked = site.Now;
+            GroupState deleted = await StateAsync(groups);
+            TimeSpan started = site.Now;
             GroupState unchanged = await groups.GetAsync(
                 "g",
                 new GroupCondition(After: empty.Generation, Wait: TimeSpan.FromMilliseconds(300)),
                 default
             );
-            site.AssertTook(asked, TimeSpan.FromMilliseconds(300));
+            site.AssertTook(started, TimeSpan.FromMilliseconds(300));
             GroupState late = await groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
-            Task<GroupState> next = groups.GetAsync("g", new GroupCondition(After: forgotten.Generation, Wait: s_long), default);
+            Task<GroupState> next = groups.GetAsync("g", new GroupCondition(After: deleted.Generation, Wait: s_long), default);
             MemberLease b = await JoinedAsync(groups, "b");
 
             Assert.Empty(empty.Members);
             Assert.True(
-                a.Generation < empty.Generation && empty.Generation < forgotten.Generation && forgotten.Generation < b.Generation,
-                "generations rise"
+                a.Generation < empty.Generation && empty.Generation < deleted.Generation && deleted.Generation < b.Generation,
+                "Generations must increase."
             );
-            Assert.Equal(forgotten.Generation, unchanged.Generation);
+            Assert.Equal(deleted.Generation, unchanged.Generation);
             Assert.Empty(late.Members);
             Assert.Equal(b.Generation, (await Eventually.CompletesAsync("the next member is reported", next)).Generation);
         });
@@ -160,7 +163,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
 
         await JoinedAsync(one, "c");
 
-        Assert.Equal(["a", "b", "c"], (await Eventually.CompletesAsync("three are there", three)).Members.Select(member => member.Member));
+        Assert.Equal(
+            ["a", "b", "c"],
+            (await Eventually.CompletesAsync("three members have joined", three)).Members.Select(member => member.Member)
+        );
     }
 
     [Fact]
@@ -174,8 +180,8 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     {
         GroupRecipe[] all = [_instances.Start().Groups, _instances.Start().Groups];
 
-        GroupState[] seen = await Eventually.CompletesAsync(
-            "all are there",
+        GroupState[] states = await Eventually.CompletesAsync(
+            "all members have joined",
             Task.WhenAll(
                 Enumerable
                     .Range(0, members)
@@ -188,8 +194,8 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             TimeSpan.FromMinutes(3)
         );
 
-        Assert.All(seen, state => Assert.Equal(members, state.Members.Count));
-        Assert.Equal(Enumerable.Range(0, members).Select(i => $"{i}"), seen[0].Members.Select(Text));
+        Assert.All(states, state => Assert.Equal(members, state.Members.Count));
+        Assert.Equal(Enumerable.Range(0, members).Select(i => $"{i}"), states[0].Members.Select(Text));
     }
 
     [Fact]
@@ -197,19 +203,19 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     {
         GroupRecipe one = _instances.Start().Groups;
         GroupRecipe two = _instances.Start().Groups;
-        var asked = new JoinOptions { Member = "a", Key = IdempotentRequestsTests.Request("j") };
-        MemberLease joined = (await one.JoinAsync("g", asked, default))!;
+        var request = new JoinOptions { Member = "a", Key = IdempotentRequestsTests.Request("j") };
+        MemberLease joined = (await one.JoinAsync("g", request, default))!;
         await one.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), IdempotentRequestsTests.Request("r"), default);
         await one.RenewAsync("g", joined.LeaseId, null, "2"u8.ToArray(), null, default);
 
-        MemberLease again = (await two.JoinAsync("g", asked with { Key = IdempotentRequestsTests.Request("j") }, default))!;
+        MemberLease again = (await two.JoinAsync("g", request with { Key = IdempotentRequestsTests.Request("j") }, default))!;
         await two.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), IdempotentRequestsTests.Request("r"), default);
 
         Assert.Equal((joined.LeaseId, joined.FencingToken), (again.LeaseId, again.FencingToken));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
         Assert.True(await one.LeaveAsync("g", joined.LeaseId, IdempotentRequestsTests.Request("l")));
         Assert.True(await two.LeaveAsync("g", joined.LeaseId, IdempotentRequestsTests.Request("l")));
-        Assert.Null(await two.JoinAsync("g", asked with { Key = IdempotentRequestsTests.Request("j") }, default));
+        Assert.Null(await two.JoinAsync("g", request with { Key = IdempotentRequestsTests.Request("j") }, default));
         Assert.Empty((await StateAsync(one)).Members);
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using LockService.Recipes.Groups;
 using Xunit;
 
@@ -6,7 +7,7 @@ namespace LockService.Recipes.Tests.Groups;
 /// <summary>The partition assignment as a pure function, with members that join, leave, restart and poll in random order.</summary>
 public sealed class PartitionAssignmentTests
 {
-    private static readonly IReadOnlyList<PartitionHold> s_nothing = [];
+    private static readonly IReadOnlyList<OwnedPartition> s_noPartitions = [];
 
     [Fact]
     public void Each_partition_has_at_most_one_owner_and_tokens_increase_under_random_changes()
@@ -14,11 +15,11 @@ public sealed class PartitionAssignmentTests
         for (int seed = 0; seed < 300; seed++)
         {
             var random = new Random(seed);
-            var work = new Work(random.Next(1, 40));
+            var group = new SimulatedGroup(random.Next(1, 40));
             for (int step = 0; step < 60; step++)
             {
-                work.Change(random);
-                work.Ask([.. work.Members.Where(_ => random.Next(2) == 0)], sendsBack: random.Next(3) > 0);
+                group.ChangeMembership(random);
+                group.Poll([.. group.Members.Where(_ => random.Next(2) == 0)], releases: random.Next(3) > 0);
             }
         }
     }
@@ -29,33 +30,33 @@ public sealed class PartitionAssignmentTests
         for (int seed = 0; seed < 300; seed++)
         {
             var random = new Random(seed);
-            var work = new Work(random.Next(1, 200));
+            var group = new SimulatedGroup(random.Next(1, 200));
             for (int step = 0; step < 20; step++)
             {
-                work.Change(random);
-                work.Ask([.. work.Members.Where(_ => random.Next(2) == 0)], sendsBack: true);
+                group.ChangeMembership(random);
+                group.Poll([.. group.Members.Where(_ => random.Next(2) == 0)], releases: true);
             }
 
-            work.Members = [.. work.Members, "last"];
+            group.Members = [.. group.Members, "last"];
 
             // Three rounds: the revocation is announced, the partitions are returned, and they are reassigned.
             for (int round = 0; round < 3; round++)
             {
-                work.Ask([.. work.Members], sendsBack: true);
+                group.Poll([.. group.Members], releases: true);
             }
 
-            PartitionAssignment settled = work.PartitionAssignment;
-            work.Ask([.. work.Members], sendsBack: true);
+            PartitionAssignment settled = group.Assignment;
+            group.Poll([.. group.Members], releases: true);
 
-            Assert.Same(settled, work.PartitionAssignment);
-            int weights = settled.Shares.Sum(share => share.Weight);
-            Assert.Equal(work.Partitions, settled.Shares.Sum(share => share.Held.Count));
-            Assert.All(settled.Shares, share =>
+            Assert.Same(settled, group.Assignment);
+            int weights = settled.Members.Sum(entry => entry.Weight);
+            Assert.Equal(group.Partitions, settled.Members.Sum(entry => entry.Held.Count));
+            Assert.All(settled.Members, entry =>
             {
-                Assert.Empty(share.Revoked);
+                Assert.Empty(entry.Revoked);
                 Assert.True(
-                    Math.Abs(share.Held.Count - ((double)work.Partitions * share.Weight / weights)) < 1,
-                    $"seed {seed}: {share.Held.Count} of {work.Partitions}"
+                    Math.Abs(entry.Held.Count - ((double)group.Partitions * entry.Weight / weights)) < 1,
+                    $"seed {seed}: {entry.Held.Count} of {group.Partitions}"
                 );
             });
         }
@@ -66,31 +67,31 @@ public sealed class PartitionAssignmentTests
     [InlineData(10, 3)]
     [InlineData(1_024, 500)]
     [InlineData(3, 5)]
-    public void Join_or_leave_moves_only_the_share_of_that_member(int partitions, int members)
+    public void Join_or_leave_moves_only_the_partitions_of_that_member(int partitions, int members)
     {
-        var work = new Work(partitions);
+        var group = new SimulatedGroup(partitions);
         Settle(Enumerable.Range(0, members).Select(i => $"m{i}"));
         Dictionary<int, string> before = Owners();
 
-        Settle(work.Members.Append("new").ToArray());
+        Settle(group.Members.Append("new").ToArray());
         Dictionary<int, string> with = Owners();
-        Settle(work.Members.Where(member => member != "m0").ToArray());
+        Settle(group.Members.Where(member => member != "m0").ToArray());
         Dictionary<int, string> without = Owners();
 
-        Assert.True(before.Count(one => with[one.Key] != one.Value) <= (partitions / (members + 1)) + 1);
-        Assert.Equal(with.Count(one => one.Value == "m0"), with.Count(one => without[one.Key] != one.Value));
+        Assert.True(before.Count(pair => with[pair.Key] != pair.Value) <= (partitions / (members + 1)) + 1);
+        Assert.Equal(with.Count(pair => pair.Value == "m0"), with.Count(pair => without[pair.Key] != pair.Value));
 
         Dictionary<int, string> Owners() =>
-            work
-                .PartitionAssignment.Shares.SelectMany(share => share.Held.Select(hold => (hold.Partition, share.Member)))
-                .ToDictionary(one => one.Partition, one => one.Member);
+            group
+                .Assignment.Members.SelectMany(entry => entry.Held.Select(owned => (owned.Partition, entry.Member)))
+                .ToDictionary(pair => pair.Partition, pair => pair.Member);
 
-        void Settle(IEnumerable<string> present)
+        void Settle(IEnumerable<string> names)
         {
-            work.Members = [.. present];
+            group.Members = [.. names];
             for (int round = 0; round < 3; round++)
             {
-                work.Ask([.. work.Members], sendsBack: true);
+                group.Poll([.. group.Members], releases: true);
             }
         }
     }
@@ -98,21 +99,21 @@ public sealed class PartitionAssignmentTests
     [Fact]
     public void Membership_churn_during_a_handover_leaves_most_partitions_assigned()
     {
-        var work = new Work(100) { Members = ["a", "b", "c", "d"] };
+        var group = new SimulatedGroup(100) { Members = ["a", "b", "c", "d"] };
         for (int round = 0; round < 3; round++)
         {
-            work.Ask([.. work.Members], sendsBack: true);
+            group.Poll([.. group.Members], releases: true);
         }
 
         for (int i = 0; i < 50; i++)
         {
-            work.Members = [.. work.Members.Take(4), $"visitor{i}"];
-            work.Ask([$"visitor{i}"], sendsBack: true);
-            work.Ask(["a", "b", "c", "d"], sendsBack: i % 2 == 0);
+            group.Members = [.. group.Members.Take(4), $"visitor{i}"];
+            group.Poll([$"visitor{i}"], releases: true);
+            group.Poll(["a", "b", "c", "d"], releases: i % 2 == 0);
 
             Assert.True(
-                work.PartitionAssignment.Shares.Where(share => share.Member.Length == 1).Sum(share => share.Held.Count) >= 70,
-                "they stand still"
+                group.Assignment.Members.Where(entry => entry.Member.Length == 1).Sum(entry => entry.Held.Count) >= 70,
+                "Too many partitions of the stable members are revoked or unassigned."
             );
         }
     }
@@ -120,97 +121,112 @@ public sealed class PartitionAssignmentTests
     [Fact]
     public void Assignment_survives_serialization()
     {
-        var work = new Work(5) { Members = ["a", "b"] };
-        work.Ask(["a"], sendsBack: false);
-        work.Ask(["b", "a"], sendsBack: false);
+        var group = new SimulatedGroup(5) { Members = ["a", "b"] };
+        group.Poll(["a"], releases: false);
+        group.Poll(["b", "a"], releases: false);
 
-        PartitionAssignment read = PartitionAssignment.Parse(work.PartitionAssignment.ToBytes());
+        PartitionAssignment read = PartitionAssignment.Parse(group.Assignment.ToBytes());
 
         Assert.Equal(5, read.Partitions);
-        Assert.Equal(work.PartitionAssignment.Shares.Select(Describe), read.Shares.Select(Describe));
+        Assert.Equal(group.Assignment.Members.Select(Describe), read.Members.Select(Describe));
 
-        static string Describe(MemberAssignment share) =>
-            $"{share.Member} {share.Lease} {share.Weight}: {string.Join(' ', share.Held)} | {string.Join(' ', share.Revoked)}";
+        static string Describe(MemberAssignment entry) =>
+            $"{entry.Member} {entry.Lease} {entry.Weight}: {string.Join(' ', entry.Held)} | {string.Join(' ', entry.Revoked)}";
+    }
+
+    [Fact]
+    public void Stored_json_keeps_its_field_names()
+    {
+        const string stored = """
+            {"partitions":2,"shares":[{"member":"a","lease":"l","weight":3,"held":[{"p":0,"t":7}],"revoked":[{"p":1,"t":8}]}]}
+            """;
+
+        PartitionAssignment parsed = PartitionAssignment.Parse(Encoding.UTF8.GetBytes(stored));
+
+        Assert.Equal(stored, Encoding.UTF8.GetString(parsed.ToBytes()));
     }
 
     /// <summary>A simulated group that checks the invariants after every step.</summary>
-    private sealed class Work(int partitions)
+    private sealed class SimulatedGroup(int partitions)
     {
-        private readonly Dictionary<string, int> _lives = [];
-        private readonly Dictionary<int, (string Lease, long Token)> _last = [];
+        private readonly Dictionary<string, int> _restarts = [];
+        private readonly Dictionary<int, (string Lease, long Token)> _lastOwners = [];
         private long _zxid = 1;
-        private int _names;
+        private int _joinCount;
 
         internal int Partitions => partitions;
 
         internal string[] Members { get; set; } = [];
 
-        internal PartitionAssignment PartitionAssignment { get; private set; } = new(partitions, []);
+        internal PartitionAssignment Assignment { get; private set; } = new(partitions, []);
 
-        internal void Change(Random random)
+        internal void ChangeMembership(Random random)
         {
             switch (random.Next(4))
             {
                 case 0:
-                    Members = [.. Members, $"m{++_names}"];
+                    Members = [.. Members, $"m{++_joinCount}"];
                     break;
                 case 1 when Members.Length > 0:
                     Members = [.. Members.Skip(1)];
                     break;
                 case 2 when Members.Length > 0:
-                    _lives[Members[^1]] = _lives.GetValueOrDefault(Members[^1]) + 1;
+                    _restarts[Members[^1]] = _restarts.GetValueOrDefault(Members[^1]) + 1;
                     break;
             }
         }
 
-        internal void Ask(string[] callers, bool sendsBack)
+        internal void Poll(string[] callers, bool releases)
         {
             if (callers.Length == 0)
             {
                 return;
             }
 
-            PartitionAssignment before = PartitionAssignment;
+            PartitionAssignment before = Assignment;
             _zxid += 2;
-            PartitionAssignment = before.Serve(
+            Assignment = before.Apply(
                 [
                     .. callers.Select(caller =>
-                        (NewShare(caller), sendsBack ? before.Find(Lease(caller))?.MemberAssignment.Revoked ?? s_nothing : s_nothing)
+                        (NewEntry(caller), releases ? before.Find(Lease(caller))?.Member.Revoked ?? s_noPartitions : s_noPartitions)
                     ),
                 ],
                 member => Members.Contains(member),
                 _zxid
             );
-            Check(before, callers);
+            AssertInvariants(before, callers);
         }
 
-        private void Check(PartitionAssignment before, string[] callers)
+        private void AssertInvariants(PartitionAssignment before, string[] callers)
         {
-            (int Partition, string Lease, long Token)[] holds =
+            (int Partition, string Lease, long Token)[] owners =
             [
-                .. PartitionAssignment.Shares.SelectMany(share =>
-                    share.Held.Concat(share.Revoked).Select(hold => (hold.Partition, share.Lease, hold.FencingToken))
+                .. Assignment.Members.SelectMany(entry =>
+                    entry.Held.Concat(entry.Revoked).Select(owned => (owned.Partition, entry.Lease, owned.FencingToken))
                 ),
             ];
-            Assert.Distinct(holds.Select(hold => hold.Partition));
-            foreach ((int partition, string lease, long token) in holds)
+            Assert.Distinct(owners.Select(owned => owned.Partition));
+            foreach ((int partition, string lease, long token) in owners)
             {
                 Assert.InRange(partition, 0, partitions - 1);
-                if (_last.TryGetValue(partition, out (string Lease, long Token) last))
+                if (_lastOwners.TryGetValue(partition, out (string Lease, long Token) last))
                 {
-                    Assert.True(token > last.Token || (token == last.Token && lease == last.Lease), "a token does not rise");
+                    Assert.True(
+                        token > last.Token || (token == last.Token && lease == last.Lease),
+                        "A partition was reassigned without a higher token."
+                    );
                 }
 
-                _last[partition] = (lease, token);
+                _lastOwners[partition] = (lease, token);
             }
 
-            // The shares of live members that did not poll must be unchanged.
-            Assert.All(before.Shares.Where(share => Members.Contains(share.Member) && !callers.Contains(share.Member)), share =>
-                Assert.Contains(share, PartitionAssignment.Shares)
+            // The partitions of live members that did not poll must be unchanged.
+            Assert.All(before.Members.Where(entry => Members.Contains(entry.Member) && !callers.Contains(entry.Member)), entry =>
+                Assert.Contains(entry, Assignment.Members)
             );
         }
 
-        private MemberAssignment NewShare(string member) =>
+        private MemberAssignment NewEntry(string member) =>
             new()
             {
                 Member = member,
@@ -218,6 +234,6 @@ public sealed class PartitionAssignmentTests
                 Weight = 1 + (member.Length % 3),
             };
 
-        private string Lease(string member) => $"{member}/{_lives.GetValueOrDefault(member)}";
+        private string Lease(string member) => $"{member}/{_restarts.GetValueOrDefault(member)}";
     }
 }

@@ -15,18 +15,18 @@ internal sealed class GroupPlay : IPlay
     private const string Group = "group";
 
     /// <summary>The time after a membership change within which all partitions must be assigned.</summary>
-    private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_rebalanceTime = TimeSpan.FromSeconds(5);
 
     /// <summary>The TTL of the members that join after the faults have ended.</summary>
-    private static readonly TimeSpan s_lastLease = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_finalTtl = TimeSpan.FromSeconds(4);
 
     private readonly Cluster _cluster;
     private readonly Random _random;
     private readonly WorkHistory _history;
     private readonly int _partitions;
-    private readonly List<string> _late = [];
+    private readonly List<string> _livenessViolations = [];
     private int _processes;
-    private bool _isOver;
+    private bool _isFinished;
 
     internal GroupPlay(Cluster cluster)
     {
@@ -37,10 +37,10 @@ internal sealed class GroupPlay : IPlay
 
     public async Task RunAsync()
     {
-        Task looking = LookAsync();
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(place => LiveAndDieAsync(place, _random.Next(1, 6))));
-        _isOver = true;
-        await looking;
+        Task observing = ObserveAsync();
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(index => RunMemberAsync(index, _random.Next(1, 6))));
+        _isFinished = true;
+        await observing;
     }
 
     /// <summary>
@@ -49,10 +49,10 @@ internal sealed class GroupPlay : IPlay
     /// </summary>
     public async Task ConcludeAsync()
     {
-        GroupProcess[] all = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(place => NewProcess($"last-{place}", s_lastLease))];
+        GroupProcess[] all = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(index => NewProcess($"last-{index}", s_finalTtl))];
         if (!await IsEmptyAsync() || !(await Task.WhenAll(all.Select(one => one.JoinAsync()))).All(joined => joined))
         {
-            _late.Add("The group did not become usable after all faults.");
+            _livenessViolations.Add("The group did not become usable after all faults.");
             return;
         }
 
@@ -62,8 +62,8 @@ internal sealed class GroupPlay : IPlay
         await CheckAllAssignedAsync(all[1..]);
         if (all.Length > 2)
         {
-            all[1].Die();
-            await Task.Delay(s_lastLease, _cluster.Outside.Clock);
+            all[1].Crash();
+            await Task.Delay(s_finalTtl, _cluster.Outside.Clock);
             await CheckAllAssignedAsync(all[2..]);
         }
 
@@ -72,12 +72,12 @@ internal sealed class GroupPlay : IPlay
     }
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) =>
-        [WorkChecker.Check(_history), new CheckReport("assigned", _late, new Dictionary<string, double>())];
+        [WorkChecker.Check(_history), new CheckReport("assigned", _livenessViolations, new Dictionary<string, double>())];
 
-    private async Task LiveAndDieAsync(int place, int lives)
+    private async Task RunMemberAsync(int index, int incarnations)
     {
-        string name = string.Create(CultureInfo.InvariantCulture, $"member-{place}");
-        for (int i = 0; i < lives; i++)
+        string name = string.Create(CultureInfo.InvariantCulture, $"member-{index}");
+        for (int i = 0; i < incarnations; i++)
         {
             GroupProcess process = NewProcess(name, Between(500, 4_000));
             if (await process.JoinAsync())
@@ -91,12 +91,12 @@ internal sealed class GroupPlay : IPlay
                     await process.LeaveAsync();
                     break;
                 case 1:
-                    process.Die();
+                    process.Crash();
                     await PauseAsync(0, 3_000);
                     break;
                 default:
                     // Crash and restart immediately.
-                    process.Die();
+                    process.Crash();
                     break;
             }
 
@@ -112,10 +112,10 @@ internal sealed class GroupPlay : IPlay
         );
 
     /// <summary>Polls the group, and checks that its generation never decreases and its member names are unique.</summary>
-    private async Task LookAsync()
+    private async Task ObserveAsync()
     {
         long generation = 0;
-        while (!_isOver)
+        while (!_isFinished)
         {
             var condition = new GroupCondition(
                 After: generation,
@@ -169,17 +169,17 @@ internal sealed class GroupPlay : IPlay
 
     private async Task CheckAllAssignedAsync(GroupProcess[] members)
     {
-        await Task.Delay(s_settling, _cluster.Outside.Clock);
+        await Task.Delay(s_rebalanceTime, _cluster.Outside.Clock);
         int weights = members.Sum(one => one.Weight);
         int[] counts = [.. members.Select(one => one.Partitions.Count)];
         if (members.Length > 0 && members.SelectMany(one => one.Partitions).Distinct().Count() < _partitions)
         {
-            _late.Add(
-                $"Of {_partitions} partitions {string.Join(" + ", counts)} are assigned to {members.Length} members {s_settling.TotalSeconds} s after the last change."
+            _livenessViolations.Add(
+                $"Of {_partitions} partitions {string.Join(" + ", counts)} are assigned to {members.Length} members {s_rebalanceTime.TotalSeconds} s after the last change."
             );
         }
 
-        _late.AddRange(
+        _livenessViolations.AddRange(
             members
                 .Zip(counts)
                 .Where(one => Math.Abs(one.Second - ((double)_partitions * one.First.Weight / weights)) >= 1)
@@ -187,7 +187,7 @@ internal sealed class GroupPlay : IPlay
         );
     }
 
-    private Task PauseAsync(int leastMs, int mostMs) => Task.Delay(Between(leastMs, mostMs), _cluster.Outside.Clock);
+    private Task PauseAsync(int minMs, int maxMs) => Task.Delay(Between(minMs, maxMs), _cluster.Outside.Clock);
 
-    private TimeSpan Between(int leastMs, int mostMs) => TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs));
+    private TimeSpan Between(int minMs, int maxMs) => TimeSpan.FromMilliseconds(_random.Next(minMs, maxMs));
 }

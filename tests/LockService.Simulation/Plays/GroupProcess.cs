@@ -12,12 +12,12 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
 {
     private readonly Random _random = cluster.Random;
     private string _leaseId = "";
-    private bool _isOver;
+    private bool _isStopped;
     private int _keys;
 
     internal int Weight => role.Weight;
 
-    /// <summary>The partitions that it currently owns.</summary>
+    /// <summary>The partitions that the process currently owns.</summary>
     internal IReadOnlyCollection<int> Partitions => [.. member.Work.Keys];
 
     internal async Task<bool> JoinAsync()
@@ -44,9 +44,9 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     internal async Task WorkAsync(int times)
     {
         Task renewing = RenewAsync();
-        IReadOnlyList<PartitionHold> released = [];
+        IReadOnlyList<OwnedPartition> released = [];
         long generation = 0;
-        for (int i = 0; i < times && !_isOver; i++)
+        for (int i = 0; i < times && !_isStopped; i++)
         {
             bool waits = _random.Next(3) == 0;
             var options = new AssignmentOptions
@@ -64,45 +64,46 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             TimeSpan pause = TimeSpan.FromMilliseconds(200);
             switch (answer.Value)
             {
-                case AssignmentResult.Assigned work:
-                    member.Told(work.Generation, work.Held.Select(one => (one.Partition, one.FencingToken)));
-                    (released, generation) = (work.Revoked, work.Generation);
-                    pause = released.Count > 0 ? TimeSpan.FromMilliseconds(_random.Next(100)) : work.AskAgain * _random.NextDouble();
+                case AssignmentResult.Assigned assigned:
+                    member.Told(assigned.Generation, assigned.Held.Select(one => (one.Partition, one.FencingToken)));
+                    (released, generation) = (assigned.Revoked, assigned.Generation);
+                    pause =
+                        released.Count > 0 ? TimeSpan.FromMilliseconds(_random.Next(100)) : assigned.PollInterval * _random.NextDouble();
                     break;
                 case AssignmentResult.Ended:
-                    _isOver = true;
+                    _isStopped = true;
                     break;
-                case AssignmentResult.OtherNumber other:
-                    cluster.Caller.Report($"The number of partitions became {other.Partitions}.");
+                case AssignmentResult.PartitionCountMismatch mismatch:
+                    cluster.Caller.Report($"The number of partitions became {mismatch.Partitions}.");
                     break;
             }
 
             await Task.Delay(pause, cluster.Outside.Clock);
         }
 
-        _isOver = true;
+        _isStopped = true;
         await renewing;
     }
 
     internal async Task LeaveAsync()
     {
-        Die();
+        Crash();
         await AskAsync<object>(async (service, _) => await service.Groups.LeaveAsync(role.Group, _leaseId, null) ? new object() : null);
     }
 
     /// <summary>Crashes the process: it stops working without leaving the group.</summary>
-    internal void Die()
+    internal void Crash()
     {
-        _isOver = true;
+        _isStopped = true;
         member.Stop();
     }
 
     private async Task RenewAsync()
     {
-        while (!_isOver)
+        while (!_isStopped)
         {
             await Task.Delay(role.Ttl / 4, cluster.Outside.Clock);
-            if (_isOver)
+            if (_isStopped)
             {
                 return;
             }
@@ -112,12 +113,12 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             Answer<MemberLease> answer = await AskAsync(
                 (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)
             );
-            if (answer.Value is { } lease && !_isOver)
+            if (answer.Value is { } lease && !_isStopped)
             {
                 member.Granted(sent, lease.Ttl * (1 - cluster.Drift));
             }
 
-            _isOver |= answer.Status == Answer<MemberLease>.Ended;
+            _isStopped |= answer.Status == Answer<MemberLease>.Ended;
         }
     }
 

@@ -154,7 +154,7 @@ internal sealed class Renewal(
             unit.SetData(_path, renewal.Held.Record.ToBytes(), renewal.ExpectedVersion);
         }
 
-        terms.Along?.Invoke(unit);
+        terms.ExtraOperations?.Invoke(unit);
         record?.AddTo(unit, LeaseOutcome.Of(renewal.Grant.LeaseId, (long)renewal.Grant.Ttl.TotalMilliseconds));
     }
 
@@ -218,7 +218,7 @@ internal readonly record struct RenewTerms(TimeSpan? Ttl, bool MayShorten, TimeS
     internal bool IsReentrant { get; init; }
 
     /// <summary>Adds further operations to the renewal's transaction; null for none.</summary>
-    internal Action<AtomicWrite>? Along { get; init; }
+    internal Action<AtomicWrite>? ExtraOperations { get; init; }
 }
 
 /// <summary>Creates the <see cref="Renewal"/> for each renewal.</summary>

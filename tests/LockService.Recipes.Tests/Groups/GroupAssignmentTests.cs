@@ -6,7 +6,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Groups;
 
 /// <summary>The assignment of partitions to the members of a group.</summary>
-public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
     private Instances _instances = null!;
@@ -16,7 +16,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Partition_is_reassigned_only_after_its_owner_has_returned_it()
+    public async Task Partition_is_reassigned_only_after_its_owner_has_released_it()
     {
         GroupRecipe one = _instances.Start().Groups;
         GroupRecipe two = _instances.Start().Groups;
@@ -24,25 +24,25 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         MemberLease b = await GroupTests.JoinedAsync(two, "b");
         AssignmentResult.Assigned all = await AssignedAsync(one, a, 4);
 
-        AssignmentResult.Assigned nothing = await AssignedAsync(two, b, 4);
-        AssignmentResult.Assigned told = await AssignedAsync(one, a, 4);
-        AssignmentResult.Assigned nothingYet = await AssignedAsync(two, b, 4);
-        PartitionHold foreign = told.Revoked[0] with { FencingToken = told.Revoked[0].FencingToken - 1 };
-        await AssignedAsync(two, b, 4, [.. told.Revoked]);
-        await AssignedAsync(one, a, 4, [foreign]);
-        AssignmentResult.Assigned stillNothing = await AssignedAsync(two, b, 4);
-        AssignmentResult.Assigned half = await AssignedAsync(one, a, 4, [.. told.Revoked]);
+        AssignmentResult.Assigned empty = await AssignedAsync(two, b, 4);
+        AssignmentResult.Assigned revoking = await AssignedAsync(one, a, 4);
+        AssignmentResult.Assigned emptyBeforeRelease = await AssignedAsync(two, b, 4);
+        OwnedPartition wrongToken = revoking.Revoked[0] with { FencingToken = revoking.Revoked[0].FencingToken - 1 };
+        await AssignedAsync(two, b, 4, [.. revoking.Revoked]);
+        await AssignedAsync(one, a, 4, [wrongToken]);
+        AssignmentResult.Assigned emptyAfterInvalidReleases = await AssignedAsync(two, b, 4);
+        AssignmentResult.Assigned half = await AssignedAsync(one, a, 4, [.. revoking.Revoked]);
         AssignmentResult.Assigned other = await AssignedAsync(two, b, 4);
 
         Assert.Equal([0, 1, 2, 3], Partitions(all.Held));
-        Assert.All([nothing, nothingYet, stillNothing], one => Assert.Empty(one.Held));
-        Assert.Equal(all.Held, told.Held.Concat(told.Revoked));
-        Assert.Equal((2, 2), (told.Held.Count, told.Revoked.Count));
-        Assert.Equal(told.Held, half.Held);
+        Assert.All([empty, emptyBeforeRelease, emptyAfterInvalidReleases], one => Assert.Empty(one.Held));
+        Assert.Equal(all.Held, revoking.Held.Concat(revoking.Revoked));
+        Assert.Equal((2, 2), (revoking.Held.Count, revoking.Revoked.Count));
+        Assert.Equal(revoking.Held, half.Held);
         Assert.Empty(half.Revoked);
-        Assert.Equal(Partitions(told.Revoked), Partitions(other.Held));
-        Assert.All(other.Held, hold => Assert.True(hold.FencingToken > all.Held[0].FencingToken, "tokens rise"));
-        Assert.True(nothingYet.AskAgain < half.AskAgain, "a member without work polls sooner");
+        Assert.Equal(Partitions(revoking.Revoked), Partitions(other.Held));
+        Assert.All(other.Held, owned => Assert.True(owned.FencingToken > all.Held[0].FencingToken, "Fencing tokens must increase."));
+        Assert.True(emptyBeforeRelease.PollInterval < half.PollInterval, "A member that waits for partitions must poll sooner.");
     }
 
     [Fact]
@@ -54,41 +54,44 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         MemberLease b = await GroupTests.JoinedAsync(two, "b");
         await AssignedAsync(one, a, 4);
         await AssignedAsync(two, b, 4);
-        AssignmentResult.Assigned told = await AssignedAsync(one, a, 4);
-        AssignmentResult.Assigned before = await AssignedAsync(one, a, 4, [.. told.Revoked]);
+        AssignmentResult.Assigned revoking = await AssignedAsync(one, a, 4);
+        AssignmentResult.Assigned before = await AssignedAsync(one, a, 4, [.. revoking.Revoked]);
         AssignmentResult.Assigned other = await AssignedAsync(two, b, 4);
 
-        MemberLease again = await GroupTests.JoinedAsync(two, "a");
+        MemberLease rejoined = await GroupTests.JoinedAsync(two, "a");
         AssignmentResult.Assigned unchanged = await AssignedAsync(two, b, 4);
-        AssignmentResult.Assigned after = await AssignedAsync(one, again, 4);
+        AssignmentResult.Assigned after = await AssignedAsync(one, rejoined, 4);
 
         Assert.Equal(other.Held, unchanged.Held);
         Assert.Equal(Partitions(before.Held), Partitions(after.Held));
-        Assert.True(after.Held.Min(hold => hold.FencingToken) > before.Held.Max(hold => hold.FencingToken), "tokens rise");
+        Assert.True(
+            after.Held.Min(owned => owned.FencingToken) > before.Held.Max(owned => owned.FencingToken),
+            "Fencing tokens must increase."
+        );
         Assert.IsType<AssignmentResult.Ended>(await two.AssignAsync("g", a.LeaseId, new AssignmentOptions { Partitions = 4 }, default));
     }
 
     [Fact]
-    public async Task Cancelled_revocation_restores_the_partitions_with_new_tokens_that_a_late_return_cannot_match()
+    public async Task Cancelled_revocation_restores_the_partitions_with_new_tokens_that_a_late_release_cannot_match()
     {
         GroupRecipe groups = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(groups, "a");
         MemberLease b = await GroupTests.JoinedAsync(groups, "b");
         await AssignedAsync(groups, a, 4);
         await AssignedAsync(groups, b, 4);
-        AssignmentResult.Assigned told = await AssignedAsync(groups, a, 4);
+        AssignmentResult.Assigned revoking = await AssignedAsync(groups, a, 4);
 
         await groups.LeaveAsync("g", b.LeaseId, null);
-        AssignmentResult.Assigned back = await AssignedAsync(groups, a, 4);
-        AssignmentResult.Assigned late = await AssignedAsync(groups, a, 4, [.. told.Revoked]);
+        AssignmentResult.Assigned restored = await AssignedAsync(groups, a, 4);
+        AssignmentResult.Assigned late = await AssignedAsync(groups, a, 4, [.. revoking.Revoked]);
 
-        Assert.Equal([0, 1, 2, 3], Partitions(back.Held));
-        Assert.Empty(back.Revoked);
-        Assert.All(told.Revoked, hold =>
-            Assert.True(back.Held.Single(one => one.Partition == hold.Partition).FencingToken > hold.FencingToken)
+        Assert.Equal([0, 1, 2, 3], Partitions(restored.Held));
+        Assert.Empty(restored.Revoked);
+        Assert.All(revoking.Revoked, owned =>
+            Assert.True(restored.Held.Single(one => one.Partition == owned.Partition).FencingToken > owned.FencingToken)
         );
-        Assert.Equal(back.Held, late.Held);
-        Assert.Equal(back.Generation, late.Generation);
+        Assert.Equal(restored.Held, late.Held);
+        Assert.Equal(restored.Generation, late.Generation);
     }
 
     [Fact]
@@ -100,7 +103,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             MemberLease a = await GroupTests.JoinedAsync(one, "a", ttl: TimeSpan.FromSeconds(10));
             MemberLease b = await GroupTests.JoinedAsync(two, "b");
             await AssignedAsync(one, a, 4);
-            AssignmentResult.Assigned nothing = await AssignedAsync(two, b, 4);
+            AssignmentResult.Assigned empty = await AssignedAsync(two, b, 4);
 
             AssignmentResult.Assigned all = Assert.IsType<AssignmentResult.Assigned>(
                 await Eventually.CompletesAsync(
@@ -111,7 +114,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                         new AssignmentOptions
                         {
                             Partitions = 4,
-                            After = nothing.Generation,
+                            After = empty.Generation,
                             Wait = s_long,
                         },
                         default
@@ -142,24 +145,24 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             default
         );
 
-        AssignmentResult.Assigned nothing = await AssignedAsync(two, b, 2);
-        var told = Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("a is notified", waiting));
-        long generation = told.Revoked.Count > 0 ? told.Generation : nothing.Generation;
-        told = told.Revoked.Count > 0 ? told : await AssignedAsync(one, a, 2);
+        AssignmentResult.Assigned empty = await AssignedAsync(two, b, 2);
+        var revoking = Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("a is notified", waiting));
+        long generation = revoking.Revoked.Count > 0 ? revoking.Generation : empty.Generation;
+        revoking = revoking.Revoked.Count > 0 ? revoking : await AssignedAsync(one, a, 2);
         Task<AssignmentResult> next = two.AssignAsync(
             "g",
             b.LeaseId,
             new AssignmentOptions
             {
                 Partitions = 2,
-                After = Math.Max(generation, told.Generation),
+                After = Math.Max(generation, revoking.Generation),
                 Wait = s_long,
             },
             default
         );
-        await AssignedAsync(one, a, 2, [.. told.Revoked]);
+        await AssignedAsync(one, a, 2, [.. revoking.Revoked]);
 
-        Assert.Equal([1], Partitions(told.Revoked));
+        Assert.Equal([1], Partitions(revoking.Revoked));
         Assert.Equal(
             [1],
             Partitions(Assert.IsType<AssignmentResult.Assigned>(await Eventually.CompletesAsync("b is notified", next)).Held)
@@ -174,15 +177,18 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         MemberLease b = await GroupTests.JoinedAsync(groups, "b");
         AssignmentResult.Assigned four = await AssignedAsync(groups, a, 4);
 
-        var refused = Assert.IsType<AssignmentResult.OtherNumber>(
+        var rejected = Assert.IsType<AssignmentResult.PartitionCountMismatch>(
             await groups.AssignAsync("g", b.LeaseId, new AssignmentOptions { Partitions = 5 }, default)
         );
-        MemberLease again = await GroupTests.JoinedAsync(groups, "a");
-        AssignmentResult.Assigned five = await AssignedAsync(groups, again, 5);
+        MemberLease rejoined = await GroupTests.JoinedAsync(groups, "a");
+        AssignmentResult.Assigned five = await AssignedAsync(groups, rejoined, 5);
 
-        Assert.Equal(4, refused.Partitions);
+        Assert.Equal(4, rejected.Partitions);
         Assert.Equal([0, 1, 2, 3, 4], Partitions(five.Held));
-        Assert.True(five.Held.Min(hold => hold.FencingToken) > four.Held.Max(hold => hold.FencingToken), "tokens rise");
+        Assert.True(
+            five.Held.Min(owned => owned.FencingToken) > four.Held.Max(owned => owned.FencingToken),
+            "Fencing tokens must increase."
+        );
     }
 
     [Fact]
@@ -197,9 +203,9 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             {
                 MemberLease lease = await GroupTests.JoinedAsync(one, "a");
                 AssignmentResult.Assigned all = await AssignedAsync(i % 2 == 0 ? one : two, lease, 3);
-                Assert.All(all.Held, hold => Assert.True(hold.FencingToken > highest, "tokens rise"));
-                Assert.True(all.Generation > generation, "generations rise");
-                (highest, generation) = (all.Held.Max(hold => hold.FencingToken), all.Generation);
+                Assert.All(all.Held, owned => Assert.True(owned.FencingToken > highest, "Fencing tokens must increase."));
+                Assert.True(all.Generation > generation, "Generations must increase.");
+                (highest, generation) = (all.Held.Max(owned => owned.FencingToken), all.Generation);
                 await two.LeaveAsync("g", lease.LeaseId, null);
                 await Eventually.TrueAsync("the group is deleted", async () =>
                     await site.Observer.ExistsAsync("/lockservice/groups/g") is null
@@ -217,28 +223,28 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             MemberLease[] leases = await Task.WhenAll(
                 Enumerable.Range(0, 500).Select(i => GroupTests.JoinedAsync(all[i % 3], $"member-{i}", ttl: TimeSpan.FromMinutes(10)))
             );
-            var held = new IReadOnlyList<PartitionHold>[leases.Length];
+            var held = new IReadOnlyList<OwnedPartition>[leases.Length];
 
-            await Task.WhenAll(leases.Select(WorkAsync));
+            await Task.WhenAll(leases.Select(PollUntilBalancedAsync));
 
             Assert.Equal(Enumerable.Range(0, 1_024), held.SelectMany(Partitions).Order());
             Assert.InRange(site.Now, TimeSpan.Zero, TimeSpan.FromSeconds(30));
 
-            async Task WorkAsync(MemberLease lease, int i)
+            async Task PollUntilBalancedAsync(MemberLease lease, int i)
             {
-                AssignmentResult.Assigned now = await AssignedAsync(all[i % 3], lease, 1_024);
+                AssignmentResult.Assigned current = await AssignedAsync(all[i % 3], lease, 1_024);
 
                 // Keep polling until all are balanced, because a member that stops would miss a later revocation.
-                while (!Array.TrueForAll(held, share => share?.Count is 2 or 3))
+                while (!Array.TrueForAll(held, partitions => partitions?.Count is 2 or 3))
                 {
-                    held[i] = now.Held;
-                    now = await AssignedAsync(
+                    held[i] = current.Held;
+                    current = await AssignedAsync(
                         all[i % 3],
                         lease,
                         1_024,
-                        [.. now.Revoked],
-                        now.Revoked.Count > 0 ? null : now.Generation,
-                        now.AskAgain
+                        [.. current.Revoked],
+                        current.Revoked.Count > 0 ? null : current.Generation,
+                        current.PollInterval
                     );
                 }
             }
@@ -265,7 +271,7 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         GroupRecipe groups,
         MemberLease lease,
         int partitions,
-        PartitionHold[]? released = null,
+        OwnedPartition[]? released = null,
         long? after = null,
         TimeSpan wait = default
     )
@@ -278,9 +284,13 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Wait = wait,
         };
         return Assert.IsType<AssignmentResult.Assigned>(
-            await Eventually.CompletesAsync("the work is assigned", groups.AssignAsync("g", lease.LeaseId, options, default), s_long)
+            await Eventually.CompletesAsync(
+                "the assignment request completes",
+                groups.AssignAsync("g", lease.LeaseId, options, default),
+                s_long
+            )
         );
     }
 
-    private static IEnumerable<int> Partitions(IEnumerable<PartitionHold> holds) => holds.Select(hold => hold.Partition);
+    private static IEnumerable<int> Partitions(IEnumerable<OwnedPartition> partitions) => partitions.Select(owned => owned.Partition);
 }

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Reads;
+
+namespace LockService.Recipes.Groups;
+
+/// <summary>
+/// Passes each assignment request to its group's <see cref="AssignmentWriter"/>, and adds idempotency keys and long polling. Thread-safe.
+/// </summary>
+internal sealed class AssignmentDispatcher(
+    GroupReader groupReader,
+    LeaseObserver observer,
+    IdempotentRequests idempotency,
+    StoreReader store,
+    CommitPipelines pipelines,
+    TimeProvider clock,
+    FeedRegistry<GroupEvent> feeds
+)
+{
+    /// <summary>Above this number, idle writers are evicted. They hold only cached state.</summary>
+    private const int MaxCachedWriters = 1_000;
+
+    private readonly ConcurrentDictionary<string, AssignmentWriter> _writers = new();
+
+    /// <inheritdoc cref="GroupRecipe.AssignAsync"/>
+    internal Task<AssignmentResult> AssignAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
+        idempotency.RunAsync(
+            options.Key,
+            async (record, deadline) =>
+                await TryRecordAsync(record, deadline)
+                    ? await LongPollAsync(lease, options, cancellationToken)
+                    : new AssignmentResult.Ended(),
+            async (_, _) => (await LongPollAsync(lease, options, cancellationToken), true)
+        );
+
+    /// <summary>
+    /// Creates the idempotency record in a write of its own, before the request runs. Other recipes commit the record together with the
+    /// effect, but an assignment request is safe to repeat. The record only detects the reuse of its key for a different request.
+    /// </summary>
+    /// <returns>False if the record could not be created. <see cref="IdempotentRequests"/> then discards this attempt's result.</returns>
+    private async Task<bool> TryRecordAsync(IdempotencyRecord? record, Deadline deadline)
+    {
+        if (record is null)
+        {
+            return true;
+        }
+
+        var write = new AtomicWrite(record.Path);
+        record.AddTo(write, "{}"u8);
+        return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
+    }
+
+    private Task<AssignmentResult> LongPollAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken) =>
+        feeds.WaitUntilAsync(
+            lease.Resource.Path,
+            () => new MemberFeed(observer, clock, lease.Resource) { ReportsAssignmentChanges = true },
+            token => AssignOnceAsync(lease, options, token),
+            result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
+            options.Wait,
+            cancellationToken
+        );
+
+    private async Task<AssignmentResult> AssignOnceAsync(Lease lease, AssignmentOptions options, CancellationToken cancellationToken)
+    {
+        AssignmentWriter writer = WriterOf(lease.Resource);
+        MemberAssignment? caller = writer.FindCachedCaller(lease.Node) ?? await ReadCallerAsync(lease, cancellationToken);
+        if (caller is null)
+        {
+            return new AssignmentResult.Ended();
+        }
+
+        var request = new PendingAssignment(caller, options.Partitions, options.Released, pipelines.NewDeadline());
+        writer.Add(request);
+        return await request.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Reads the name and weight of the member that holds a lease; null if the lease has ended.</summary>
+    private async Task<MemberAssignment?> ReadCallerAsync(Lease lease, CancellationToken cancellationToken)
+    {
+        return await groupReader.FindMemberAsync(lease, cancellationToken) is var (name, record)
+            ? new MemberAssignment
+            {
+                Member = name,
+                Lease = lease.Node,
+                Weight = record.Weight,
+            }
+            : null;
+    }
+
+    private AssignmentWriter WriterOf(LeaseResource group)
+    {
+        if (_writers.TryGetValue(group.Name, out AssignmentWriter? writer))
+        {
+            return writer;
+        }
+
+        if (_writers.Count >= MaxCachedWriters)
+        {
+            foreach (KeyValuePair<string, AssignmentWriter> idle in _writers.Where(entry => entry.Value.IsIdle))
+            {
+                // A request may have just obtained this writer, so the group can briefly have two. That is as safe as two instances.
+                _writers.TryRemove(idle);
+            }
+        }
+
+        return _writers.GetOrAdd(group.Name, _ => new AssignmentWriter(store, pipelines, clock, group));
+    }
+}

@@ -1,0 +1,24 @@
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
+
+namespace LockService.Recipes.Groups;
+
+/// <summary>One member's assignment request while it waits in an <see cref="AssignmentWriter"/>.</summary>
+/// <param name="caller">The member's name, lease and weight, without any partitions.</param>
+/// <param name="partitions">The partition count that the member expects.</param>
+/// <param name="released">The partitions that the member releases.</param>
+/// <param name="deadline">The time by which the request must complete.</param>
+internal sealed class PendingAssignment(MemberAssignment caller, int partitions, IReadOnlyList<OwnedPartition> released, Deadline deadline)
+    : BatchedRequest<AssignmentResult>
+{
+    internal MemberAssignment Caller => caller;
+
+    /// <summary>The request's quota account. It is captured here because the batching loop runs outside the request's context.</summary>
+    internal string? Account { get; } = StoreAccount.CurrentId;
+
+    internal int Partitions => partitions;
+
+    internal IReadOnlyList<OwnedPartition> Released => released;
+
+    internal Deadline Deadline => deadline;
+}
