@@ -12,7 +12,7 @@ namespace LockService.Recipes.Engine;
 internal sealed class ConflictRetry(
     CommitPipelines pipelines,
     TimeProvider clock,
-    int conflictsBeforeAsking,
+    int conflictsBeforeAsking = int.MaxValue,
     int conflictsBeforeBackoff = int.MaxValue
 )
 {
@@ -77,6 +77,18 @@ internal sealed class ConflictRetry(
             }
         }
 
+        await BackOffAsync();
+    }
+
+    /// <summary>Counts a conflict on a resource that cannot carry turn notices, and returns when the next attempt may start.</summary>
+    internal Task AfterConflictAsync()
+    {
+        Conflicts++;
+        return BackOffAsync();
+    }
+
+    private async Task BackOffAsync()
+    {
         if (Conflicts >= conflictsBeforeBackoff)
         {
             await Task.Delay(s_meanBackoff * (0.5 + RandomSource.NextDouble()), clock, CancellationToken.None);

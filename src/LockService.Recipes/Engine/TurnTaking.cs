@@ -12,8 +12,8 @@ namespace LockService.Recipes.Engine;
 /// </para>
 /// <para>
 /// If all writers of the resource have a watch anyway (locks, dequeues), a starving instance requests the pause with
-/// <see cref="ConflictRetry"/>; see <see cref="OnRequest"/>. Other resources (counters, enqueues) have no channel for a request, so
-/// their writer pauses by itself; see <see cref="Periodic"/>.
+/// <see cref="ConflictRetry"/>; see <see cref="OnRequest"/>. Other resources (counters, enqueues, partition assignments) have no
+/// channel for a request, so their writer pauses by itself; see <see cref="Periodic"/>.
 /// </para>
 /// <para>
 /// Threading: <see cref="OnTurnRequested"/> and <see cref="BeginWaiting"/> are thread-safe. The other members belong to the resource's

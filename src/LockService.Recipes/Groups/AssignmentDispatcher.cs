@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Engine.Feeds;
+using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
+using LockService.Recipes.Store.Instances;
 using LockService.Recipes.Store.Reads;
 
 namespace LockService.Recipes.Groups;
@@ -18,6 +20,8 @@ internal sealed class AssignmentDispatcher(
     IdempotentRequests idempotency,
     StoreReader store,
     CommitPipelines pipelines,
+    TransactionRunner transactions,
+    InstanceCount instances,
     TimeProvider clock,
     FeedRegistry<GroupEvent> feeds
 )
@@ -108,6 +112,6 @@ internal sealed class AssignmentDispatcher(
             }
         }
 
-        return _writers.GetOrAdd(group.Name, _ => new AssignmentWriter(store, pipelines, clock, group));
+        return _writers.GetOrAdd(group.Name, _ => new AssignmentWriter(store, transactions, instances, clock, group));
     }
 }

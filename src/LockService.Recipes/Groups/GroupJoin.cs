@@ -1,3 +1,4 @@
+using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
@@ -15,19 +16,25 @@ namespace LockService.Recipes.Groups;
 /// Executes one join. One transaction creates the member znode and the lease znode. If the member exists, the transaction updates its
 /// member znode and revokes its old lease instead.
 /// </summary>
+/// <remarks>
+/// <see cref="TransactionRunner"/> runs the attempts and retries conflicts. A group is not a document, because every join would then read
+/// and rewrite the data of all members. A join reads only the stat of the group's znode and the znodes of its own member, so joins with
+/// different names do not conflict. As a result, concurrent joins can exceed <see cref="GroupRecipe.MaxMembers"/>. One request owns each
+/// object.
+/// </remarks>
 internal sealed class GroupJoin(
     LeaseObserver observer,
     IExpiryHandler expiry,
     BoundKeysReader boundKeys,
     LeaseMetrics metrics,
     StoreReader store,
-    CommitPipelines pipelines,
+    TransactionRunner transactions,
     InstanceLifetime lifetime,
     TimeProvider clock,
     LeaseResource group,
     JoinOptions options,
     IdempotencyRecord? record
-)
+) : TransactionParticipant(group.Path)
 {
     private readonly long _arrived = clock.GetTimestamp();
     private readonly string _memberPath = group.Child(MemberRecord.NodeOf(options.Member));
@@ -43,87 +50,70 @@ internal sealed class GroupJoin(
         Instance = lifetime.Id,
     };
 
+    /// <summary>What the current attempt has read.</summary>
+    private JoinSnapshot _snapshot = new(Directory: null, IsFull: false);
+
+    /// <summary>The keys that are bound to the old lease and must be deleted with it; null if there is no old lease.</summary>
+    private BoundKeys? _boundKeys;
+
+    /// <summary>A timestamp from just before the current attempt's write was sent. The lease starts no earlier.</summary>
+    private long _sentAt;
+
     /// <returns>Null if the idempotency record could not be created.</returns>
     /// <exception cref="GroupFullException">The group has reached its limit of members.</exception>
     /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace.</exception>
     internal async Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken)
     {
-        while (true)
+        CommitResult? written = await transactions.RunAsync(
+            [this],
+            Decide,
+            write => record?.AddTo(write, LeaseOutcome.Of(_lease.Id, _leaseRecord.TtlMs)),
+            deadline,
+            cancellationToken
+        );
+        if (written is null)
+        {
+            return null;
+        }
+
+        // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
+        TimeSpan age = clock.GetElapsedTime(_sentAt);
+        if (age > options.Ttl / 2)
+        {
+            throw new EffectUnknownException("The member joined, but the request took more than half of its TTL.");
+        }
+
+        TimeSpan waited = clock.GetElapsedTime(_arrived, _sentAt);
+        return _lease.ToGrant(_leaseRecord, written.Zxid, options.Ttl, waited, clock.GetUtcNow() + options.Ttl - age);
+
+        bool Decide()
         {
             cancellationToken.ThrowIfCancellationRequested();
-            JoinSnapshot snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
-            if (
-                snapshot.Member is null
-                && snapshot.Directory is { } directory
-                && directory.ChildCount >= GroupListing.ZnodesPerMember * GroupRecipe.MaxMembers
-            )
+            if (_snapshot.IsFull)
             {
                 throw new GroupFullException(group.Name);
             }
 
-            if (snapshot.Lease is not null && !options.MayReplace(snapshot.Principal))
+            if (_snapshot.OldLease is not null && !options.MayReplace(_snapshot.Principal))
             {
                 throw new NameTakenException(options.Member, group.Name);
             }
 
-            BoundKeys? bound = snapshot.Lease is null ? null : await boundKeys.ReadAsync([snapshot.Lease], deadline);
-            long sentAt = clock.GetTimestamp();
-            CommitResult result = await pipelines.CommitAsync(BuildWrite(snapshot, bound, sentAt), deadline, cancellationToken);
-            if (result.Committed)
-            {
-                // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
-                TimeSpan age = clock.GetElapsedTime(sentAt);
-                return age > options.Ttl / 2
-                    ? throw new EffectUnknownException("The member joined, but the request took more than half of its TTL.")
-                    : _lease.ToGrant(
-                        _leaseRecord,
-                        result.Zxid,
-                        options.Ttl,
-                        clock.GetElapsedTime(_arrived, sentAt),
-                        clock.GetUtcNow() + options.Ttl - age
-                    );
-            }
-
-            if (result.Part is not null)
-            {
-                return null;
-            }
-
-            if (result.Error == ErrorCode.NoNode && snapshot.Directory is null)
-            {
-                await store.ReadAsync(group.EnsureParentAsync, deadline);
-            }
-            else if (result.Error is not (ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty))
-            {
-                throw new StoreUnavailableException($"ZooKeeper rejected the join: {result.Error}.");
-            }
+            return true;
         }
     }
 
-    private async Task<JoinSnapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken token)
+    /// <summary>Does its own reads, because the path of the old lease is known only after the member znode has been read.</summary>
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        Task sync = client.SyncAsync(group.Path, token);
-        Task<Stat?> directory = client.ExistsAsync(group.Path, token);
-        Task<NodeData?> member = client.GetDataAsync(_memberPath, token);
-        await Task.WhenAll(sync, directory, member);
-        NodeData? existing = await member;
-
-        // A member znode has no lease if the lease znode was deleted directly in ZooKeeper.
-        string? oldLease = existing is not null && MemberRecord.Parse(existing.Data) is { } stored ? group.Child(stored.Lease) : null;
-        NodeData? lease = oldLease is null ? null : await client.GetDataAsync(oldLease, token);
-        return new JoinSnapshot(
-            await directory,
-            existing,
-            lease is null ? null : oldLease,
-            lease is null ? null : LeaseRecord.Parse(lease.Data)?.Principal
-        );
+        _snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
+        _boundKeys = _snapshot.OldLease is { } oldLease ? await boundKeys.ReadAsync([oldLease], deadline) : null;
     }
 
-    private AtomicWrite BuildWrite(JoinSnapshot snapshot, BoundKeys? bound, long sentAt)
+    internal override void AddTo(AtomicWrite write)
     {
-        var write = new AtomicWrite(group.Path) { OnCommit = result => OnCommitted(snapshot, sentAt, result.Zxid) };
         // A member that restarts replaces its own lease, and should be able to do so in a full store.
-        using AtomicWrite.ChargeScope charge = write.ChargeAs(snapshot.Lease is null ? QuotaClass.Lease : QuotaClass.Existing);
+        using AtomicWrite.ChargeScope charge = write.ChargeAs(_snapshot.OldLease is null ? QuotaClass.Lease : QuotaClass.Existing);
         byte[] memberData = new MemberRecord
         {
             Lease = _lease.Node,
@@ -131,48 +121,89 @@ internal sealed class GroupJoin(
             Data = GroupState.ToText(options.Data),
             Since = _leaseRecord.Since,
         }.ToBytes();
-        if (snapshot.Directory is null)
+        if (_snapshot.Directory is null)
         {
             write.Create(group.Path, LeaseKind.Group.Mark, CreateMode.Container);
         }
 
-        if (snapshot.Member is { } existing)
+        if (_snapshot.MemberVersion is { } version)
         {
-            write.SetData(_memberPath, memberData, existing.Stat.Version);
+            write.SetData(_memberPath, memberData, version);
         }
         else
         {
             write.CreateListed(_memberPath, memberData);
         }
 
-        if (snapshot.Lease is { } oldLease)
+        if (_snapshot.OldLease is { } oldLease)
         {
-            bound!.AddTo(write);
+            _boundKeys!.AddTo(write);
             EndingNotice.AddDeletion(write, oldLease, -1, LockEventType.Revoked);
         }
 
         write.CreateListed(_lease.Path, _leaseRecord.ToBytes());
-        record?.AddTo(write, LeaseOutcome.Of(_lease.Id, _leaseRecord.TtlMs));
-        return write;
+        _sentAt = clock.GetTimestamp();
     }
 
-    /// <summary>Starts tracking the new lease. Also runs if the request was cancelled, so that the unused lease expires.</summary>
-    private void OnCommitted(JoinSnapshot snapshot, long sentAt, long zxid)
+    /// <summary>Creates the parent of all groups, which is missing before the first join.</summary>
+    internal override Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline) =>
+        rejection.Error == ErrorCode.NoNode && _snapshot.Directory is null
+            ? store.ReadAsync(group.EnsureParentAsync, deadline)
+            : Task.CompletedTask;
+
+    internal override void OnCommitted(CommitResult written)
     {
-        if (snapshot.Lease is { } oldLease)
+        if (_snapshot.OldLease is { } oldLease)
         {
             metrics.Ended(group.Path, new Ending("", LockEventType.Revoked), observer.Forget(oldLease));
         }
 
-        observer.Observe(_lease.Path, 0, _leaseRecord.Lease, expiry, new HeldLease(_leaseRecord, zxid), clock.GetElapsedTime(sentAt));
+        var held = new HeldLease(_leaseRecord, written.Zxid);
+        observer.Observe(_lease.Path, 0, _leaseRecord.Lease, expiry, held, clock.GetElapsedTime(_sentAt));
         metrics.Granted(group.Path, clock.GetElapsedTime(_arrived));
     }
 
+    /// <summary>The client never receives this lease, but it must still be tracked so that it expires.</summary>
+    internal override void OnLateCommit(CommitResult written) => OnCommitted(written);
+
+    private async Task<JoinSnapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    {
+        Task sync = client.SyncAsync(group.Path, cancellationToken);
+        Task<Stat?> directoryRead = client.ExistsAsync(group.Path, cancellationToken);
+        Task<NodeData?> memberRead = client.GetDataAsync(_memberPath, cancellationToken);
+        await Task.WhenAll(sync, directoryRead, memberRead);
+        Stat? directory = await directoryRead;
+        if (await memberRead is not { } member)
+        {
+            return new JoinSnapshot(directory, IsFull: directory?.ChildCount >= GroupListing.ZnodesPerMember * GroupRecipe.MaxMembers);
+        }
+
+        string? oldLease = MemberRecord.Parse(member.Data) is { } stored ? group.Child(stored.Lease) : null;
+        if (oldLease is not null && await client.GetDataAsync(oldLease, cancellationToken) is { } lease)
+        {
+            return new JoinSnapshot(directory, IsFull: false, member.Stat.Version, oldLease, LeaseRecord.Parse(lease.Data)?.Principal);
+        }
+
+        // The lease is missing. If the member znode is unchanged, the lease was deleted directly in ZooKeeper, and the join reuses the
+        // znode. Otherwise the lease ended between the two reads, and another join may have re-created the member znode with the same
+        // version (the ABA problem). An update would then pass its version check and leave two live leases for one name. So the join
+        // creates the znode instead, which conflicts if it exists.
+        Stat? current = await client.ExistsAsync(_memberPath, cancellationToken);
+        return new JoinSnapshot(directory, IsFull: false, current?.ModifiedZxid == member.Stat.ModifiedZxid ? member.Stat.Version : null);
+    }
+
     /// <param name="Directory">The stat of the group's znode; null if it does not exist.</param>
-    /// <param name="Member">The member znode; null if it does not exist.</param>
-    /// <param name="Lease">The path of the existing member's lease znode; null if there is none.</param>
-    /// <param name="Principal">The principal that holds that lease; null if authentication is off.</param>
-    private sealed record JoinSnapshot(Stat? Directory, NodeData? Member, string? Lease, string? Principal);
+    /// <param name="IsFull">Whether the member is new and the group has reached its limit of members.</param>
+    /// <param name="MemberVersion">The version of the member znode; null if the znode must be created.</param>
+    /// <param name="OldLease">The path of the lease znode that the join replaces; null if there is none.</param>
+    /// <param name="Principal">The principal that holds the old lease; null if authentication is off.</param>
+    private sealed record JoinSnapshot(
+        Stat? Directory,
+        bool IsFull,
+        int? MemberVersion = null,
+        string? OldLease = null,
+        string? Principal = null
+    );
 }
 
 /// <summary>Creates the <see cref="GroupJoin"/> for each join request.</summary>
@@ -182,11 +213,11 @@ internal sealed class GroupJoinFactory(
     BoundKeysReader boundKeys,
     LeaseMetrics metrics,
     StoreReader store,
-    CommitPipelines pipelines,
+    TransactionRunner transactions,
     InstanceLifetime lifetime,
     TimeProvider clock
 )
 {
     internal GroupJoin Create(LeaseResource group, JoinOptions options, IdempotencyRecord? record) =>
-        new(observer, expiry, boundKeys, metrics, store, pipelines, lifetime, clock, group, options, record);
+        new(observer, expiry, boundKeys, metrics, store, transactions, lifetime, clock, group, options, record);
 }

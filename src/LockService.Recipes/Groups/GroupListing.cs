@@ -17,8 +17,6 @@ internal sealed record GroupListing(NodeData? Directory, IReadOnlySet<string> Ch
     /// <summary>The membership generation, which increases with every join, data update and departure.</summary>
     internal long Generation => GenerationOf(Zxid, Children.Count > 0);
 
-    internal bool HasMember(string member) => Children.Contains(MemberRecord.NodeOf(member));
-
     /// <summary>Encodes a zxid as a generation, which is odd if the group has members and even if it is empty.</summary>
     /// <remarks>
     /// A deleted group leaves no record of when it became empty. The lowest bit lets <see cref="GroupCondition"/> see from a client's last

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Store;
 using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
 
@@ -71,6 +72,14 @@ internal sealed class GroupReader(
         return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease == lease.Node
             ? (holder.Owner, record)
             : null;
+    }
+
+    /// <summary>Reads the lease that a member znode names; null if there is no such member. The read is linearizable.</summary>
+    internal async Task<Lease?> FindLeaseAsync(LeaseResource group, string member, Deadline deadline)
+    {
+        string path = group.Child(MemberRecord.NodeOf(member));
+        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, [path], latest: true, token), deadline);
+        return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record ? new Lease(group, record.Lease) : null;
     }
 
     /// <summary>Reads the member znodes and then their lease znodes. Skips members whose lease has ended since the listing.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using LockService.Recipes.Engine;
 using LockService.Recipes.Engine.Feeds;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
@@ -56,6 +57,9 @@ public sealed class GroupRecipe
 
     /// <summary>The number of groups that <see cref="ListAsync"/> reads concurrently.</summary>
     private const int GroupsPerBatch = 32;
+
+    /// <summary>The number of times in a row that a removal may lose against a rejoin before it backs off.</summary>
+    private const int ConflictsBeforeBackoff = 4;
 
     private readonly GroupJoinFactory _joins;
     private readonly LeaseObserver _observer;
@@ -177,30 +181,32 @@ public sealed class GroupRecipe
     /// <param name="member">The member's name.</param>
     /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
     /// <returns>False if there is no such member.</returns>
+    /// <remarks>
+    /// A removal has no write of its own for the engine to retry. It looks up the member's lease and releases it, which also deletes the
+    /// lease's bound keys. If a rejoin replaces the lease in between, the removal starts again with <see cref="ConflictRetry"/>.
+    /// </remarks>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key)
     {
         LeaseResource group = _leases.Resource(name);
         ResourceName.ThrowIfInvalid(member);
         Deadline deadline = _pipelines.NewDeadline();
-        for (Lease? ended = null; !deadline.HasPassed(_clock); )
+        var retry = new ConflictRetry(_pipelines, _clock, conflictsBeforeBackoff: ConflictsBeforeBackoff);
+        Lease? lease = await _reader.FindLeaseAsync(group, member, deadline);
+        while (!deadline.HasPassed(_clock))
         {
-            NodeData?[] nodes = await _store.ReadAsync(
-                (client, token) => _reads.GetDataAsync(client, [group.Child(MemberRecord.NodeOf(member))], latest: true, token),
-                deadline
-            );
-            Lease? lease =
-                nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease != ended?.Node
-                    ? new Lease(group, record.Lease)
-                    : null;
+            // This runs even without a lease, so that a retry with an idempotency key gets the recorded result.
             bool isRemoved = await _leases.ReleaseAsync(lease, key);
             if (isRemoved || lease is null)
             {
                 return isRemoved;
             }
 
-            // The lease ended after the read. If a rejoin replaced it, the member still exists and must be removed with its new lease.
-            ended = lease;
+            await retry.AfterConflictAsync();
+            Lease? current = await _reader.FindLeaseAsync(group, member, deadline);
+
+            // If the member znode still names the ended lease, that lease was deleted directly in ZooKeeper.
+            lease = current?.Node == lease.Node ? null : current;
         }
 
         throw StoreUnavailableException.Overtaken();

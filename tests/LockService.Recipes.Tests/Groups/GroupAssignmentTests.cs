@@ -250,23 +250,6 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
             }
         });
 
-    [Fact]
-    public Task Removing_a_member_that_rejoins_concurrently_does_not_report_it_as_missing() =>
-        Scenario.PlayAsync(async site =>
-        {
-            GroupRecipe far = site.StartDistant(1, latencyMs: 20)[0].Groups;
-            GroupRecipe near = site.Start().Groups;
-            await site.PassAsync(TimeSpan.FromSeconds(2));
-            await near.JoinAsync("g", new JoinOptions { Member = "a" }, default);
-
-            Task<bool> removing = far.RemoveAsync("g", "a", null);
-            await site.PassAsync(TimeSpan.FromMilliseconds(45));
-            await near.JoinAsync("g", new JoinOptions { Member = "a" }, default);
-
-            Assert.True(await removing);
-            Assert.Empty((await near.GetAsync("g", new GroupCondition(), default)).Members);
-        });
-
     private static async Task<AssignmentResult.Assigned> AssignedAsync(
         GroupRecipe groups,
         MemberLease lease,

@@ -24,6 +24,12 @@ internal abstract class TransactionParticipant(string resource)
     /// <summary>Whether a rejection on the first attempt may rest on cached state, and must therefore be confirmed by a read.</summary>
     internal virtual bool MayBeStale => true;
 
+    /// <summary>
+    /// Whether the transaction may back off after repeated conflicts. False for a writer that relies on the short pauses of
+    /// <see cref="TurnTaking.Periodic"/>, which it would sleep through.
+    /// </summary>
+    internal virtual bool MayBackOff => true;
+
     /// <summary>Queues behind this instance's other writes to the resource. Returns null if they need not be serialized.</summary>
     internal virtual ExclusiveAccess? RequestExclusiveAccess() => null;
 

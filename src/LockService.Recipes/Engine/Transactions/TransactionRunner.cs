@@ -90,7 +90,8 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
         CancellationToken cancellationToken
     )
     {
-        var retry = new ConflictRetry(pipelines, clock, ConflictsBeforeAsking, ConflictsBeforeBackoff);
+        bool mayBackOff = Array.TrueForAll(participants, participant => participant.MayBackOff);
+        var retry = new ConflictRetry(pipelines, clock, ConflictsBeforeAsking, mayBackOff ? ConflictsBeforeBackoff : int.MaxValue);
         for (bool isCached = await TryLoadCachedAsync(participants, deadline); !deadline.HasPassed(clock); isCached = false)
         {
             if (!isCached)

@@ -1,0 +1,153 @@
+using LockService.Recipes.Engine;
+using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Groups;
+
+/// <summary>Reads a group, applies one batch of assignment requests, and writes the new assignment if it has changed.</summary>
+/// <remarks>
+/// <para>
+/// Invariant: every decision rests on a linearizable read. The cached snapshot is used only after the znode's stat has confirmed it.
+/// </para>
+/// <para>
+/// A znode's version restarts at 0 when it is deleted and re-created (the ABA problem). So besides the version of the group's znode, the
+/// write checks that a caller's lease znode still exists. A re-created group cannot have that child.
+/// </para>
+/// </remarks>
+/// <param name="store">Reads the group.</param>
+/// <param name="turns">The writer's fairness state, which is notified of commits and conflicts.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="group">The group.</param>
+/// <param name="requests">The batch. Rejected requests are completed and removed; the writer completes the others.</param>
+/// <param name="cached">The snapshot after the previous batch; null if there is none.</param>
+internal sealed class AssignmentTransaction(
+    StoreReader store,
+    TurnTaking turns,
+    TimeProvider clock,
+    LeaseResource group,
+    List<PendingAssignment> requests,
+    AssignmentSnapshot? cached
+) : TransactionParticipant(group.Path)
+{
+    private PartitionAssignment _next = PartitionAssignment.None;
+
+    /// <summary>The size and the send time of the latest write; null before the first one.</summary>
+    private (int Bytes, long SentAt)? _lastWrite;
+
+    /// <summary>The group as it was last read, or as it is after the committed write.</summary>
+    internal AssignmentSnapshot Snapshot { get; private set; } = AssignmentSnapshot.Missing;
+
+    internal override bool MayBeStale => false;
+
+    internal override bool MayBackOff => false;
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        // The runner loads again only if the write has conflicted, and then the cached snapshot is not worth checking.
+        bool isRetry = _lastWrite is not null;
+        if (isRetry)
+        {
+            turns.OnConflict();
+        }
+
+        Snapshot = await store.ReadAsync((client, token) => ReadAsync(client, isRetry ? null : cached, token), deadline);
+    }
+
+    /// <summary>Rejects the requests that have an ended lease or the wrong partition count, and applies the others in memory.</summary>
+    /// <returns>Whether the assignment has changed and must be written.</returns>
+    internal bool Decide()
+    {
+        requests.RemoveAll(request => request.Task.IsCompleted);
+        Reject(request => !Snapshot.Children.Contains(request.Caller.Lease), new AssignmentResult.Ended());
+        if (requests.Count == 0)
+        {
+            return false;
+        }
+
+        // The first request sets the partition count. It can change only after all leases that have used the old count have ended.
+        PartitionAssignment current = Snapshot.Assignment;
+        if (requests[0].Partitions != current.Partitions && !current.Members.Any(member => Snapshot.Children.Contains(member.Lease)))
+        {
+            current = new PartitionAssignment(requests[0].Partitions, []);
+        }
+
+        Reject(request => request.Partitions != current.Partitions, new AssignmentResult.PartitionCountMismatch(current.Partitions));
+        if (requests.Count == 0)
+        {
+            return false;
+        }
+
+        // No token is higher than the zxid of the write that stored it. So this token exceeds all earlier ones, even those from before the
+        // group was deleted and re-created.
+        long token = Snapshot.Stat.ModifiedZxid + 1;
+        _next = current.Apply(
+            [.. requests.Select(request => (request.Caller, request.Released))],
+            member => Snapshot.Children.Contains(MemberRecord.NodeOf(member)),
+            token
+        );
+        return !ReferenceEquals(_next, Snapshot.Assignment);
+    }
+
+    internal override void AddTo(AtomicWrite write)
+    {
+        byte[] data = [.. group.Kind.Mark, .. _next.ToBytes()];
+        using AtomicWrite.ChargeScope charge = write.ChargeTo(requests[0].Account, QuotaClass.Existing);
+        write.Check(group.Child(requests[0].Caller.Lease), -1);
+        write.SetData(group.Path, data, Snapshot.Stat.Version, Snapshot.Stat.DataLength);
+        _lastWrite = (data.Length, clock.GetTimestamp());
+    }
+
+    internal override void OnCommitted(CommitResult written)
+    {
+        (int bytes, long sentAt) = _lastWrite!.Value;
+        turns.OnCommitted(sentAt);
+        Stat stat = Snapshot.Stat with { ModifiedZxid = written.Zxid, Version = Snapshot.Stat.Version + 1, DataLength = bytes };
+        Snapshot = Snapshot with { Stat = stat, Assignment = _next };
+    }
+
+    private void Reject(Predicate<PendingAssignment> isRejected, AssignmentResult result)
+    {
+        requests.FindAll(isRejected).ForEach(request => request.TrySetResult(result));
+        requests.RemoveAll(isRejected);
+    }
+
+    /// <summary>Returns the candidate if the stat of the group's znode confirms it, and otherwise reads the data and children.</summary>
+    private async Task<AssignmentSnapshot> ReadAsync(
+        ZooKeeperClient client,
+        AssignmentSnapshot? candidate,
+        CancellationToken cancellationToken
+    )
+    {
+        if (
+            candidate is not null
+            && await StoreReader.GetLatestStatAsync(client, group.Path, cancellationToken) is { } stat
+            && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid)
+        )
+        {
+            return candidate;
+        }
+
+        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
+        if (listing.Directory is not { } directory)
+        {
+            return AssignmentSnapshot.Missing;
+        }
+
+        ReadOnlyMemory<byte> json = directory.Data[Math.Min(group.Kind.Mark.Length, directory.Data.Length)..];
+        return new AssignmentSnapshot(directory.Stat, listing.Children, PartitionAssignment.Parse(json.Span));
+    }
+}
+
+/// <summary>A group's members and assignment as of one read or write. Immutable.</summary>
+/// <param name="Stat">The stat of the group's znode.</param>
+/// <param name="Children">The names of the member znodes and the lease znodes.</param>
+/// <param name="Assignment">The stored assignment.</param>
+internal sealed record AssignmentSnapshot(Stat Stat, IReadOnlySet<string> Children, PartitionAssignment Assignment)
+{
+    /// <summary>A group that does not exist. It has no leases, so every request is rejected.</summary>
+    internal static readonly AssignmentSnapshot Missing = new(default, new HashSet<string>(), PartitionAssignment.None);
+}
