@@ -24,7 +24,7 @@ internal sealed class InstanceMetrics(
     [
         ("leases", leaseWaiters.Limit),
         ("messages", queues.Waiters),
-        ("barriers", barriers.Seats),
+        ("barriers", barriers.Waiters),
     ];
 
     /// <summary>Registers the gauges. They are removed when the meter is disposed.</summary>

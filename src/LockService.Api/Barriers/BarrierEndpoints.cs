@@ -72,9 +72,9 @@ internal static class BarrierEndpoints
         };
         return await barriers.ArriveAsync(command.Name, options, cancellationToken) switch
         {
-            ArriveResult.Through(var generation) => JsonResults.Ok(generation.ToReply()),
+            ArriveResult.Passed(var generation) => JsonResults.Ok(generation.ToReply()),
             ArriveResult.Incomplete rejection => new BarrierIncomplete(command.Name, rejection),
-            ArriveResult.OtherParties(var parties) => new LimitMismatch(
+            ArriveResult.PartiesMismatch(var parties) => new LimitMismatch(
                 parties,
                 $"The participants at the barrier '{command.Name}' are waiting for {parties} parties."
             ),

@@ -36,24 +36,28 @@ internal sealed class BarrierArrival(
 )
 {
     /// <summary>The limit on waiting requests per barrier, which bounds the document's size. It allows one retry per participant.</summary>
-    private const int MaxCallers = 2 * BarrierRecipe.MaxParties;
+    private const int MaxWaitingRequests = 2 * BarrierRecipe.MaxParties;
 
     /// <summary>The pause before retrying after ZooKeeper did not respond.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly string _id = RandomSource.Hex(16);
     private readonly DeferredRecord? _deferred = record?.Defer();
     private readonly long _arrived = clock.GetTimestamp();
 
-    /// <summary>The instance znodes that this request has found to exist. Those found missing are in the set below.</summary>
-    private readonly HashSet<string> _livePlaces = [];
-    private readonly HashSet<string> _deadPlaces = [];
+    /// <summary>
+    /// The instances whose ephemeral znodes existed when this request checked. Cleared before each arrival, since they may die.
+    /// </summary>
+    private readonly HashSet<string> _liveInstances = [];
+
+    /// <summary>The instances whose ephemeral znodes were missing. Those names are never reused, so the entries stay valid.</summary>
+    private readonly HashSet<string> _deadInstances = [];
 
     /// <summary>The id of the generation that the request has joined; null before it has joined one.</summary>
     private string? _generation;
 
     /// <summary>The remaining wait. Never negative, because timers reject negative values and treat -1 ms as infinite.</summary>
-    private TimeSpan Left => options.Wait - clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan RemainingWait => TimeSpan.FromTicks(Math.Max(0, (options.Wait - clock.GetElapsedTime(_arrived)).Ticks));
 
     internal async Task<ArriveResult> RunAsync(Deadline deadline, CancellationToken cancellationToken)
     {
@@ -63,7 +67,7 @@ internal sealed class BarrierArrival(
             {
                 try
                 {
-                    if (await AttendAsync(deadline, cancellationToken) is { } result)
+                    if (await ArriveAndWaitAsync(deadline, cancellationToken) is { } result)
                     {
                         return result;
                     }
@@ -72,7 +76,7 @@ internal sealed class BarrierArrival(
                 {
                     // A waiting request outlasts an outage. Arriving again is idempotent.
                     ThrowIfTimedOut();
-                    await Task.Delay(s_pause, clock, cancellationToken);
+                    await Task.Delay(s_retryDelay, clock, cancellationToken);
                 }
 
                 deadline = pipelines.NewDeadline();
@@ -84,7 +88,7 @@ internal sealed class BarrierArrival(
         }
         catch (DrainingException)
         {
-            return await LeaveAsync() is ArriveResult.Through through ? through : throw new DrainingException();
+            return await LeaveAsync() is ArriveResult.Passed passed ? passed : throw new DrainingException();
         }
         catch (Exception e) when (e is OperationCanceledException or EffectUnknownException || _generation is not null)
         {
@@ -95,7 +99,7 @@ internal sealed class BarrierArrival(
 
     /// <summary>Steps 1 and 2.</summary>
     /// <returns>Null if the request must arrive again.</returns>
-    private async Task<ArriveResult?> AttendAsync(Deadline deadline, CancellationToken cancellationToken)
+    private async Task<ArriveResult?> ArriveAndWaitAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         (ZooKeeperClient client, BarrierStep step, long zxid) = await ArriveAsync(deadline, cancellationToken);
         if (record is { Rejection: not ErrorCode.Ok })
@@ -105,27 +109,27 @@ internal sealed class BarrierArrival(
 
         switch (step.State)
         {
-            case ParticipantState.Through:
-                return ResultOf(new GenerationEnd(step.Seen!, zxid));
-            case ParticipantState.Missing:
-                return await MissingAsync(step.Seen!);
-            case ParticipantState.OtherParties:
-                return new ArriveResult.OtherParties(step.Seen!.Parties);
+            case ParticipantState.Passed:
+                return ResultOf(new GenerationEnd(step.Document!, zxid));
+            case ParticipantState.Incomplete:
+                return await IncompleteAsync(step.Document!);
+            case ParticipantState.PartiesMismatch:
+                return new ArriveResult.PartiesMismatch(step.Document!.Parties);
             case ParticipantState.NameTaken:
                 throw new NameTakenException(options.Participant, barrier);
             case ParticipantState.KeyTaken:
                 throw new IdempotencyMismatchException();
-            case ParticipantState.Repeated:
+            case ParticipantState.DuplicateWaiting:
                 throw new IdempotencyInProgressException();
-            case ParticipantState.Crowded:
-                throw new TooManyWaitersException(MaxCallers);
+            case ParticipantState.Full:
+                throw new TooManyWaitersException(MaxWaitingRequests);
             case ParticipantState.Waiting:
                 _generation = step.Generation;
                 break;
         }
 
-        bool isOver = step.State == ParticipantState.Over;
-        GenerationEnd? ending = isOver
+        bool isNotListed = step.State == ParticipantState.NotListed;
+        GenerationEnd? ending = isNotListed
             ? await outcomes.FindAsync(barrier, _generation!, deadline)
             : await WaitAsync(client, cancellationToken);
         if (ending is not null && ending.BarrierDocument.Has(_id))
@@ -135,7 +139,7 @@ internal sealed class BarrierArrival(
 
         // If the generation ended without this request, the request was dropped as dead and must join the next generation. If only the
         // session expired, it stays in its generation.
-        _generation = isOver || ending is not null ? null : _generation;
+        _generation = isNotListed || ending is not null ? null : _generation;
         return null;
     }
 
@@ -145,99 +149,103 @@ internal sealed class BarrierArrival(
         CancellationToken cancellationToken
     )
     {
-        _livePlaces.Clear();
+        _liveInstances.Clear();
         await outcomes.PrepareAsync(barrier, deadline);
-        (ZooKeeperClient client, string place) = await liveness.RegisterAndRefreshAsync(deadline);
-        _livePlaces.Add(place);
+        (ZooKeeperClient client, string instanceId) = await liveness.RegisterAndRefreshAsync(deadline);
+        _liveInstances.Add(instanceId);
         while (true)
         {
-            DocumentResult<BarrierStep> answer = await ChangeAsync(
-                document => Arrive(document, place),
+            DocumentResult<BarrierStep> result = await ChangeAsync(
+                document => Arrive(document, instanceId),
                 deadline,
                 record,
                 cancellationToken
             );
-            if (answer.Outcome.State != ParticipantState.Doubtful)
+            if (result.Outcome.State != ParticipantState.LivenessUnknown)
             {
-                return (client, answer.Outcome, answer.Zxid);
+                return (client, result.Outcome, result.Zxid);
             }
 
-            IReadOnlySet<string> places = await liveness.ListAliveAsync(deadline);
-            foreach (BarrierWaiter caller in answer.Outcome.Seen!.Callers)
+            // The decision cannot do I/O, so check the instances of the waiting requests here and then decide again.
+            IReadOnlySet<string> liveInstances = await liveness.ListAliveAsync(deadline);
+            foreach (BarrierWaiter caller in result.Outcome.Document!.Callers)
             {
-                (places.Contains(caller.Place) ? _livePlaces : _deadPlaces).Add(caller.Place);
+                (liveInstances.Contains(caller.InstanceId) ? _liveInstances : _deadInstances).Add(caller.InstanceId);
             }
         }
     }
 
-    private Decision<BarrierDocument?, BarrierStep> Arrive(DocumentNode<BarrierDocument?> document, string place)
+    private Decision<BarrierDocument?, BarrierStep> Arrive(DocumentNode<BarrierDocument?> document, string instanceId)
     {
         BarrierDocument seen = document.Content ?? BarrierDocument.New();
         if (_generation is not null && seen.Id != _generation)
         {
-            return Unchanged(ParticipantState.Over, seen);
+            return Unchanged(ParticipantState.NotListed, seen);
         }
 
         if (
             seen.Callers.Any(caller =>
-                !_livePlaces.Contains(caller.Place) && !_deadPlaces.Contains(caller.Place) && !liveness.WasRecentlyAlive(caller.Place)
+                !_liveInstances.Contains(caller.InstanceId)
+                && !_deadInstances.Contains(caller.InstanceId)
+                && !liveness.WasRecentlyAlive(caller.InstanceId)
             )
         )
         {
-            return Unchanged(ParticipantState.Doubtful, seen);
+            return Unchanged(ParticipantState.LivenessUnknown, seen);
         }
 
-        BarrierDocument present = seen.Without(caller => _deadPlaces.Contains(caller.Place));
-        var own = new BarrierWaiter(_id, place) { Record = _deferred };
-        if (!present.IsEmpty && present.Parties != options.Parties)
+        BarrierDocument current = seen.Without(caller => _deadInstances.Contains(caller.InstanceId));
+        var own = new BarrierWaiter(_id, instanceId) { Record = _deferred };
+        if (!current.IsEmpty && current.Parties != options.Parties)
         {
-            return Unchanged(ParticipantState.OtherParties, present);
+            return Unchanged(ParticipantState.PartiesMismatch, current);
         }
 
-        if (present.Find(options.Participant) is { } same && !options.MayReplace(same.Principal))
+        if (current.Find(options.Participant) is { } same && !options.MayReplace(same.Principal))
         {
-            return Unchanged(ParticipantState.NameTaken, present);
+            return Unchanged(ParticipantState.NameTaken, current);
         }
 
         if (
             _deferred is not null
-            && present.Callers.Any(caller => caller.Record?.Name == _deferred.Name && caller.Record.Fingerprint != _deferred.Fingerprint)
+            && current.Callers.Any(caller => caller.Record?.Name == _deferred.Name && caller.Record.Fingerprint != _deferred.Fingerprint)
         )
         {
-            return Unchanged(ParticipantState.KeyTaken, present);
+            return Unchanged(ParticipantState.KeyTaken, current);
         }
 
-        if (present.Callers.Count() >= MaxCallers)
+        if (current.Callers.Count() >= MaxWaitingRequests)
         {
-            return Unchanged(ParticipantState.Crowded, present);
+            return Unchanged(ParticipantState.Full, current);
         }
 
-        BarrierDocument now = present.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
+        BarrierDocument now = current.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
         return now.Participants.Count == options.Parties
-                ? new(true, now.Next(), new BarrierStep(ParticipantState.Through, now))
+                ? new(true, now.Next(), new BarrierStep(ParticipantState.Passed, now))
                 {
                     EndsWrite = true,
-                    ExtraOperations = unit => outcomes.AddTo(unit, barrier, now, _id),
+                    ExtraOperations = write => outcomes.AddTo(write, barrier, now, _id),
                 }
-            : options.Wait == TimeSpan.Zero ? Unchanged(IsRepeatedIn(present) ? ParticipantState.Repeated : ParticipantState.Missing, now)
+            : options.Wait == TimeSpan.Zero
+                ? Unchanged(HasWaitingDuplicate(current) ? ParticipantState.DuplicateWaiting : ParticipantState.Incomplete, now)
             : new(true, now, new BarrierStep(ParticipantState.Waiting, now)) { IsProvisional = true };
 
-        Decision<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument shown) =>
-            new(false, document.Content, new BarrierStep(state, shown));
+        Decision<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument reported) =>
+            new(false, document.Content, new BarrierStep(state, reported));
     }
 
     /// <summary>
     /// Whether another attempt with the same idempotency key is waiting. That attempt may still pass, so this one must not report a
     /// failure.
     /// </summary>
-    private bool IsRepeatedIn(BarrierDocument document) =>
+    private bool HasWaitingDuplicate(BarrierDocument document) =>
         _deferred is not null && document.Callers.Any(caller => caller.Id != _id && caller.Record?.Name == _deferred.Name);
 
     /// <returns>The end record of the generation; null if the session ended first.</returns>
     private async Task<GenerationEnd?> WaitAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
         ThrowIfTimedOut();
-        using var limit = new CancellationTokenSource(Left, clock);
+        using var limit = new CancellationTokenSource(RemainingWait, clock);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken, lifetime.Draining);
         try
         {
@@ -251,7 +259,7 @@ internal sealed class BarrierArrival(
 
     private void ThrowIfTimedOut()
     {
-        if (Left <= TimeSpan.Zero)
+        if (RemainingWait <= TimeSpan.Zero)
         {
             throw new TimeoutException();
         }
@@ -269,7 +277,7 @@ internal sealed class BarrierArrival(
                 await ChangeAsync(document => Leave(document, isForced: false), deadline, null, CancellationToken.None)
             ).Outcome;
             if (
-                step.State == ParticipantState.Over
+                step.State == ParticipantState.NotListed
                 && _generation is not null
                 && await outcomes.FindAsync(barrier, _generation, deadline) is { } ending
                 && ending.BarrierDocument.Has(_id)
@@ -279,9 +287,9 @@ internal sealed class BarrierArrival(
             }
 
             // Another attempt with the same idempotency key may have passed or may still pass. The next retry will find out.
-            return step.State == ParticipantState.Repeated || (step.State == ParticipantState.Over && options.Key is not null)
+            return step.State == ParticipantState.DuplicateWaiting || (step.State == ParticipantState.NotListed && options.Key is not null)
                 ? throw new IdempotencyInProgressException()
-                : await MissingAsync(step.Seen!);
+                : await IncompleteAsync(step.Document!);
         }
         catch (CoordinationException e) when (e is not IdempotencyInProgressException)
         {
@@ -304,33 +312,33 @@ internal sealed class BarrierArrival(
             ? new(
                 true,
                 seen.Without(caller => caller.Id == _id),
-                new BarrierStep(IsRepeatedIn(seen) ? ParticipantState.Repeated : ParticipantState.Missing, seen)
+                new BarrierStep(HasWaitingDuplicate(seen) ? ParticipantState.DuplicateWaiting : ParticipantState.Incomplete, seen)
             )
-            : new(isForced, seen, new BarrierStep(ParticipantState.Over, seen));
+            : new(isForced, seen, new BarrierStep(ParticipantState.NotListed, seen));
     }
 
     private Task<DocumentResult<BarrierStep>> ChangeAsync(
         Func<DocumentNode<BarrierDocument?>, Decision<BarrierDocument?, BarrierStep>> apply,
         Deadline deadline,
-        IdempotencyRecord? proof,
+        IdempotencyRecord? idempotencyRecord,
         CancellationToken cancellationToken
     ) =>
         barriers.Documents.ChangeAsync(
             barrier,
-            new DocumentChange<BarrierDocument?, BarrierStep>(apply, endsWrite: false, deadline, proof),
+            new DocumentChange<BarrierDocument?, BarrierStep>(apply, endsWrite: false, deadline, idempotencyRecord),
             cancellationToken
         );
 
     private ArriveResult ResultOf(GenerationEnd ending) =>
         ending.BarrierDocument.IsBroken
             ? new ArriveResult.Incomplete(ending.BarrierDocument.Names, options.Parties)
-            : new ArriveResult.Through(BarrierGeneration.Of(barrier, ending));
+            : new ArriveResult.Passed(BarrierGeneration.Of(barrier, ending));
 
-    private async Task<ArriveResult> MissingAsync(BarrierDocument seen)
+    private async Task<ArriveResult> IncompleteAsync(BarrierDocument seen)
     {
         try
         {
-            seen = await barriers.WithoutGoneAsync(seen, pipelines.NewDeadline());
+            seen = await barriers.WithoutDeadWaitersAsync(seen, pipelines.NewDeadline());
         }
         catch (StoreUnavailableException)
         {

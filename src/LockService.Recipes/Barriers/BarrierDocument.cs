@@ -52,15 +52,15 @@ internal sealed record BarrierDocument(string Incarnation, long Generation)
     }
 
     /// <summary>Removes the matching requests, and every participant that has no request left.</summary>
-    internal BarrierDocument Without(Func<BarrierWaiter, bool> gone) =>
-        !Callers.Any(gone)
+    internal BarrierDocument Without(Func<BarrierWaiter, bool> shouldRemove) =>
+        !Callers.Any(shouldRemove)
             ? this
             : this with
             {
                 Participants =
                 [
                     .. Participants
-                        .Select(one => one with { Callers = [.. one.Callers.Where(caller => !gone(caller))] })
+                        .Select(one => one with { Callers = [.. one.Callers.Where(caller => !shouldRemove(caller))] })
                         .Where(one => one.Callers.Count > 0),
                 ],
             };
@@ -88,8 +88,11 @@ internal sealed record ArrivedParticipant(string Participant, byte[] Data, IRead
 
 /// <summary>A request that waits at a barrier.</summary>
 /// <param name="Id">A random id of the request.</param>
-/// <param name="Place">The ephemeral znode of the instance that serves the request; see <see cref="InstanceLiveness"/>.</param>
-internal sealed record BarrierWaiter(string Id, string Place)
+/// <param name="InstanceId">
+/// The name of the ephemeral znode under <c>places/</c> of the instance that serves the request. If that znode is gone, the instance has
+/// died or lost its session, and the request no longer counts. See <see cref="InstanceLiveness"/>.
+/// </param>
+internal sealed record BarrierWaiter(string Id, [property: JsonPropertyName("place")] string InstanceId)
 {
     /// <summary>The idempotency record to create when the barrier opens; null if the request has no key.</summary>
     public DeferredRecord? Record { get; init; }
@@ -115,13 +118,13 @@ internal static class BarrierKind
 [method: JsonConstructor]
 internal readonly record struct BarrierStep(string Generation)
 {
-    internal BarrierStep(ParticipantState state, BarrierDocument seen)
-        : this(seen.Id) => (State, Seen) = (state, seen);
+    internal BarrierStep(ParticipantState state, BarrierDocument document)
+        : this(document.Id) => (State, Document) = (state, document);
 
     internal ParticipantState State { get; }
 
     /// <summary>The generation after an arrival, or before a departure.</summary>
-    internal BarrierDocument? Seen { get; }
+    internal BarrierDocument? Document { get; }
 
     internal byte[] ToBytes() => StoredJson.Serialize(this, BarrierDocumentJson.Default.BarrierStep);
 
@@ -136,19 +139,19 @@ internal enum ParticipantState
     Waiting,
 
     /// <summary>The request completed the generation and opened the barrier.</summary>
-    Through,
+    Passed,
 
     /// <summary>The request is not listed: participants are missing, and it has left or does not want to wait.</summary>
-    Missing,
+    Incomplete,
 
     /// <summary>The request's generation has ended, or the request was dropped because its instance seemed dead.</summary>
-    Over,
+    NotListed,
 
     /// <summary>Some listed requests may belong to dead instances. Their liveness must be checked before the arrival is decided.</summary>
-    Doubtful,
+    LivenessUnknown,
 
     /// <summary>The waiting participants expect a different number of parties.</summary>
-    OtherParties,
+    PartiesMismatch,
 
     /// <summary>Another principal is waiting with the same participant name.</summary>
     NameTaken,
@@ -157,10 +160,10 @@ internal enum ParticipantState
     KeyTaken,
 
     /// <summary>This attempt is not listed, but another attempt with the same idempotency key is still waiting.</summary>
-    Repeated,
+    DuplicateWaiting,
 
     /// <summary>The barrier has reached its limit of waiting requests.</summary>
-    Crowded,
+    Full,
 }
 
 [JsonSourceGenerationOptions(

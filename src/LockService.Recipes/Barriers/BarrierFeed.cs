@@ -20,7 +20,7 @@ internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, s
 
     protected override bool IsWanted(string name) => name.Length == 0;
 
-    protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes) => _published = Present(nodes);
+    protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes) => _published = ParseDocument(nodes);
 
     protected override async Task ReadRelatedAsync(
         ZooKeeperClient client,
@@ -28,12 +28,12 @@ internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, s
         CancellationToken cancellationToken
     )
     {
-        if (Present(nodes) is { } present)
+        if (ParseDocument(nodes) is { } current)
         {
             // A barrier that was deleted and re-created starts at generation 0 of a new incarnation.
-            long first = _published?.Incarnation == present.Incarnation ? _published.Generation : 0;
-            int missed = (int)Math.Clamp(present.Generation - first, 0, MaxMissed + 1);
-            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(present.Incarnation, first + i));
+            long first = _published?.Incarnation == current.Incarnation ? _published.Generation : 0;
+            int missed = (int)Math.Clamp(current.Generation - first, 0, MaxMissed + 1);
+            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(current.Incarnation, first + i));
             _ended = missed > MaxMissed ? [null] : await outcomes.FindAsync(client, barrier, ids, cancellationToken);
         }
     }
@@ -60,10 +60,10 @@ internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, s
         }
 
         _ended = [];
-        if (Present(nodes) is { } present)
+        if (ParseDocument(nodes) is { } current)
         {
-            PublishParticipantChanges(present);
-            _published = present;
+            PublishParticipantChanges(current);
+            _published = current;
         }
     }
 
@@ -85,6 +85,6 @@ internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, s
         }
     }
 
-    private static BarrierDocument? Present(IReadOnlyDictionary<string, NodeData> nodes) =>
+    private static BarrierDocument? ParseDocument(IReadOnlyDictionary<string, NodeData> nodes) =>
         nodes.GetValueOrDefault("") is { } node ? BarrierDocument.Parse(node.Data) : null;
 }

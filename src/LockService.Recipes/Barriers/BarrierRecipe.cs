@@ -17,7 +17,7 @@ namespace LockService.Recipes.Barriers;
 /// Znode layout:
 /// <code>
 /// &lt;root&gt;/barriers/&lt;name&gt;                    persistent; data = the current generation (BarrierDocument)
-/// &lt;root&gt;/places/&lt;id&gt;                        ephemeral; exists while the instance that serves a request is alive
+/// &lt;root&gt;/places/&lt;id&gt;                        ephemeral; one per instance of the service (InstanceLiveness)
 /// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;generation&gt;   persistent; the end record of a generation
 /// </code>
 /// <list type="number">
@@ -28,6 +28,9 @@ namespace LockService.Recipes.Barriers;
 /// later generations have ended.</item>
 /// <item>A request that times out or is cancelled removes itself. Every arrival also removes the requests of dead instances.</item>
 /// </list>
+/// <para>An instance that crashes cannot remove its waiting requests, and the barrier must not open on their behalf. So each request is
+/// stored with the name of its instance's znode under <c>places/</c>. ZooKeeper deletes that znode when the instance's session ends, and
+/// a request whose znode is missing no longer counts.</para>
 /// <para>Requests keep waiting through a connection loss, and arrive again after a session expiry. It is not guaranteed that all
 /// participants are notified at the same moment, or that each is still alive when the others pass.</para>
 /// <para>Source: the entry phase of ZooKeeper's double barrier recipe, with the generations of Java's <c>CyclicBarrier</c>.</para>
@@ -79,7 +82,7 @@ public sealed class BarrierRecipe
     }
 
     /// <summary>Limits the number of requests that wait at barriers on this instance.</summary>
-    internal WaiterLimit Seats => _barriers.Seats;
+    internal WaiterLimit Waiters => _barriers.Waiters;
 
     /// <summary>
     /// Arrives at a barrier and waits until all participants are present. Several requests with the same participant name count once, and
@@ -108,14 +111,14 @@ public sealed class BarrierRecipe
             options.Key,
             async (record, deadline) =>
             {
-                using WaiterLimit.Reservation seat = _lifetime.Draining.IsCancellationRequested
+                using WaiterLimit.Reservation reservation = _lifetime.Draining.IsCancellationRequested
                     ? throw new DrainingException()
-                    : _barriers.Seats.Reserve(1);
+                    : _barriers.Waiters.Reserve(1);
                 return await _arrivals.Create(name, options, record).RunAsync(deadline, cancellationToken);
             },
             async (outcome, deadline) =>
                 await _outcomes.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline) is { } ending
-                    ? (new ArriveResult.Through(BarrierGeneration.Of(name, ending)), true)
+                    ? (new ArriveResult.Passed(BarrierGeneration.Of(name, ending)), true)
                     : throw new EffectUnknownException("The request passed the barrier, but the record of its generation has expired.")
         );
     }
@@ -149,18 +152,18 @@ public sealed class BarrierRecipe
             {
                 await _outcomes.PrepareAsync(name, deadline);
                 BarrierDocument? before = (await _barriers.Documents.GetAsync(name, CancellationToken.None)).Content;
-                HashSet<string> gone = GoneOf(before, await _liveness.ListAliveAsync(deadline));
+                HashSet<string> deadInstances = DeadInstancesIn(before, await _liveness.ListAliveAsync(deadline));
                 var change = new DocumentChange<BarrierDocument?, BarrierStep>(End, endsWrite: false, deadline, record);
                 await _barriers.Documents.ChangeAsync(name, change, CancellationToken.None);
                 return true;
 
                 // Write the idempotency record even if the barrier is empty, so that a retry does not end a later generation.
                 Decision<BarrierDocument?, BarrierStep> End(DocumentNode<BarrierDocument?> document) =>
-                    document.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
+                    document.Content?.Without(caller => deadInstances.Contains(caller.InstanceId)) is { IsEmpty: false } seen
                         ? new(true, seen.Next(), new BarrierStep(seen.Id))
                         {
                             EndsWrite = true,
-                            ExtraOperations = unit => _outcomes.AddTo(unit, name, end(seen)),
+                            ExtraOperations = write => _outcomes.AddTo(write, name, end(seen)),
                         }
                         : new(record is not null, document.Content, default);
             },
@@ -183,7 +186,7 @@ public sealed class BarrierRecipe
             document.Generation == 0
                 ? null
                 : await _outcomes.FindAsync(name, BarrierDocument.IdOf(document.Incarnation, document.Generation - 1), deadline);
-        return BarrierState.Of(name, await _barriers.WithoutGoneAsync(document, deadline), last?.Zxid);
+        return BarrierState.Of(name, await _barriers.WithoutDeadWaitersAsync(document, deadline), last?.Zxid);
     }
 
     /// <summary>Lists the barriers that have waiting participants, sorted by name.</summary>
@@ -196,12 +199,12 @@ public sealed class BarrierRecipe
     public async Task<Page<BarrierState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var page = await _barriers.Documents.ListAsync(new ListPage(prefix, after, limit), cancellationToken);
-        IReadOnlySet<string> places = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
+        IReadOnlySet<string> liveInstances = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
         IEnumerable<BarrierState> states =
             from item in page.Items
-            let present = item.Document.Content!.Without(caller => !places.Contains(caller.Place))
-            where !present.IsEmpty
-            select BarrierState.Of(item.Name, present, null);
+            let current = item.Document.Content!.Without(caller => !liveInstances.Contains(caller.InstanceId))
+            where !current.IsEmpty
+            select BarrierState.Of(item.Name, current, null);
         return new Page<BarrierState>([.. states], page.Next) { Unreadable = page.Unreadable };
     }
 
@@ -230,14 +233,14 @@ public sealed class BarrierRecipe
         for (string? after = ""; after is not null; )
         {
             (var items, after) = await _barriers.Documents.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellationToken);
-            IReadOnlySet<string> places = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
+            IReadOnlySet<string> liveInstances = await _liveness.ListAliveAsync(_pipelines.NewDeadline());
             foreach ((string name, DocumentNode<BarrierDocument?> document) in items)
             {
-                HashSet<string> gone = GoneOf(document.Content, places);
-                if (gone.Count > 0)
+                HashSet<string> deadInstances = DeadInstancesIn(document.Content, liveInstances);
+                if (deadInstances.Count > 0)
                 {
                     var change = new DocumentChange<BarrierDocument?, BarrierStep>(
-                        seen => new(true, seen.Content?.Without(caller => gone.Contains(caller.Place)), default),
+                        seen => new(true, seen.Content?.Without(caller => deadInstances.Contains(caller.InstanceId)), default),
                         endsWrite: false,
                         _pipelines.NewDeadline(),
                         null
@@ -250,13 +253,13 @@ public sealed class BarrierRecipe
         await _barriers.Documents.SweepAsync(cancellationToken);
     }
 
-    /// <summary>Returns the instance znodes that the document refers to but that no longer exist.</summary>
+    /// <summary>Returns the instances that have waiting requests in the document, but whose ephemeral znodes are gone.</summary>
     /// <param name="document">
     /// The barrier, which must have been read before the listing. Otherwise a new instance could be mistaken for a dead one.
     /// </param>
-    /// <param name="places">The listing of the instance znodes that exist.</param>
-    private static HashSet<string> GoneOf(BarrierDocument? document, IReadOnlySet<string> places) =>
-        [.. (document?.Callers ?? []).Select(caller => caller.Place).Where(place => !places.Contains(place))];
+    /// <param name="liveInstances">The listing of the znodes under <c>places/</c>.</param>
+    private static HashSet<string> DeadInstancesIn(BarrierDocument? document, IReadOnlySet<string> liveInstances) =>
+        [.. (document?.Callers ?? []).Select(caller => caller.InstanceId).Where(instanceId => !liveInstances.Contains(instanceId))];
 }
 
 /// <summary>The parameters of an arrive request.</summary>
@@ -306,14 +309,14 @@ public sealed record ArriveOptions
     }
 }
 
-/// <summary>The result of an arrive request: <see cref="Through"/>, <see cref="Incomplete"/> or <see cref="OtherParties"/>.</summary>
+/// <summary>The result of an arrive request: <see cref="Passed"/>, <see cref="Incomplete"/> or <see cref="PartiesMismatch"/>.</summary>
 public abstract record ArriveResult
 {
     private ArriveResult() { }
 
     /// <summary>The barrier opened.</summary>
     /// <param name="Generation">The participants that passed together.</param>
-    public sealed record Through(BarrierGeneration Generation) : ArriveResult;
+    public sealed record Passed(BarrierGeneration Generation) : ArriveResult;
 
     /// <summary>The wait timed out or the barrier was broken. The request has left the barrier.</summary>
     /// <param name="Arrived">The participants that were present, including the caller.</param>
@@ -322,7 +325,7 @@ public abstract record ArriveResult
 
     /// <summary>The waiting participants expect a different number of parties. Nothing was changed.</summary>
     /// <param name="Parties">The number that they expect.</param>
-    public sealed record OtherParties(int Parties) : ArriveResult;
+    public sealed record PartiesMismatch(int Parties) : ArriveResult;
 
     /// <summary>An earlier attempt has already passed. The result is in its idempotency record.</summary>
     internal sealed record Recorded : ArriveResult;

@@ -9,18 +9,18 @@ internal sealed class BarrierStore(DocumentDirectoryFactory directories, Instanc
 {
     internal DocumentDirectory<BarrierDocument?, BarrierStep> Documents { get; } = directories.Create(BarrierKind.Instance);
 
-    internal WaiterLimit Seats { get; } = new(options.MaxWaiters);
+    internal WaiterLimit Waiters { get; } = new(options.MaxWaiters);
 
-    /// <summary>Removes the participants whose instances have died.</summary>
+    /// <summary>Returns the document without the requests of dead instances. Does not write it.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    internal async Task<BarrierDocument> WithoutGoneAsync(BarrierDocument document, Deadline deadline)
+    internal async Task<BarrierDocument> WithoutDeadWaitersAsync(BarrierDocument document, Deadline deadline)
     {
-        if (document.Callers.All(caller => liveness.WasRecentlyAlive(caller.Place)))
+        if (document.Callers.All(caller => liveness.WasRecentlyAlive(caller.InstanceId)))
         {
             return document;
         }
 
-        IReadOnlySet<string> places = await liveness.ListAliveAsync(deadline);
-        return document.Without(caller => !places.Contains(caller.Place));
+        IReadOnlySet<string> liveInstances = await liveness.ListAliveAsync(deadline);
+        return document.Without(caller => !liveInstances.Contains(caller.InstanceId));
     }
 }

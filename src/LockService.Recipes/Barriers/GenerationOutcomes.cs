@@ -29,14 +29,14 @@ internal sealed class GenerationOutcomes(
 )
 {
     /// <summary>A safety net: if a watch event is ever missed, the record is read again after this time.</summary>
-    private static readonly TimeSpan s_lookAgain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_rereadInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>The pause after a failed attempt to set the watch.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly string _records = IdempotentRequests.PathOf(options.Root);
     private readonly Lock _gate = new();
-    private readonly Dictionary<(ZooKeeperClient Client, string Path), Watching> _watched = [];
+    private readonly Dictionary<(ZooKeeperClient Client, string Path), SharedWatch> _watched = [];
 
     /// <summary>Creates the parent znode of the barrier's end records. Must be called before a generation can end.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
@@ -45,15 +45,15 @@ internal sealed class GenerationOutcomes(
     /// <summary>
     /// Adds a generation's end record, and the idempotency records of its requests, to the write that starts the next generation.
     /// </summary>
-    /// <param name="unit">The write.</param>
+    /// <param name="write">The write.</param>
     /// <param name="barrier">The barrier.</param>
     /// <param name="ended">The generation that is opened or broken.</param>
     /// <param name="last">
     /// The id of the last arrival, which writes its own idempotency record; null if the generation is ended by force.
     /// </param>
-    internal void AddTo(AtomicWrite unit, string barrier, BarrierDocument ended, string? last = null)
+    internal void AddTo(AtomicWrite write, string barrier, BarrierDocument ended, string? last = null)
     {
-        BarrierDocument told = ended with
+        BarrierDocument stored = ended with
         {
             Participants =
             [
@@ -65,16 +65,16 @@ internal sealed class GenerationOutcomes(
                 ),
             ],
         };
-        byte[] data = told.ToBytes();
+        byte[] data = stored.ToBytes();
         if (data.Length > RecordTotals.SmallRecordBytes)
         {
-            unit.Add(RecordFormat.LargeZnodeNotice(ShardOf(barrier)));
+            write.Add(RecordFormat.LargeZnodeNotice(ShardOf(barrier)));
         }
 
         // Breaking or opening a barrier only moves data that is already stored. The last arrival brings its own.
-        using (unit.ChargeAs(last is null ? QuotaClass.Exempt : QuotaClass.Existing))
+        using (write.ChargeAs(last is null ? QuotaClass.Exempt : QuotaClass.Existing))
         {
-            unit.Create(PathOf(barrier, ended.Id), data, CreateMode.Persistent);
+            write.Create(PathOf(barrier, ended.Id), data, CreateMode.Persistent);
         }
 
         if (!ended.IsBroken)
@@ -86,7 +86,7 @@ internal sealed class GenerationOutcomes(
                     .DistinctBy(caller => caller.Record!.Name)
             )
             {
-                caller.Record!.AddTo(unit, options.Root, outcome);
+                caller.Record!.AddTo(write, options.Root, outcome);
             }
         }
     }
@@ -124,39 +124,39 @@ internal sealed class GenerationOutcomes(
     )
     {
         (ZooKeeperClient, string Path) key = (client, PathOf(barrier, id));
-        Watching? watching;
+        SharedWatch? shared;
         bool isFirst = false;
         lock (_gate)
         {
-            if (!_watched.TryGetValue(key, out watching))
+            if (!_watched.TryGetValue(key, out shared))
             {
                 isFirst = true;
-                _watched.Add(key, watching = new Watching());
+                _watched.Add(key, shared = new SharedWatch());
             }
 
-            watching.Callers++;
+            shared.Callers++;
         }
 
         if (isFirst)
         {
-            _ = FollowAsync(client, key.Path, watching);
+            _ = FollowAsync(client, key.Path, shared);
         }
 
         try
         {
-            return await watching.Ended.Task.WaitAsync(cancellationToken);
+            return await shared.Ended.Task.WaitAsync(cancellationToken);
         }
         finally
         {
-            Leave(key, watching);
+            Leave(key, shared);
         }
     }
 
-    private void Leave((ZooKeeperClient, string) key, Watching watching)
+    private void Leave((ZooKeeperClient, string) key, SharedWatch shared)
     {
         lock (_gate)
         {
-            if (--watching.Callers > 0)
+            if (--shared.Callers > 0)
             {
                 return;
             }
@@ -164,20 +164,20 @@ internal sealed class GenerationOutcomes(
             _watched.Remove(key);
         }
 
-        watching.Left.SetResult();
+        shared.Abandoned.SetResult();
     }
 
-    private async Task FollowAsync(ZooKeeperClient client, string path, Watching watching)
+    private async Task FollowAsync(ZooKeeperClient client, string path, SharedWatch shared)
     {
-        while (!watching.Left.Task.IsCompleted && !watching.Ended.Task.IsCompleted)
+        while (!shared.Abandoned.Task.IsCompleted && !shared.Ended.Task.IsCompleted)
         {
             try
             {
                 Watched<Stat?> seen = await client.WatchExistsAsync(path);
                 if (seen.Value is null)
                 {
-                    Task change = Task.WhenAny(seen.Watch.Changed, watching.Left.Task);
-                    await change.WaitAsync(s_lookAgain, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    Task change = Task.WhenAny(seen.Watch.Changed, shared.Abandoned.Task);
+                    await change.WaitAsync(s_rereadInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
 
                 if (
@@ -185,24 +185,24 @@ internal sealed class GenerationOutcomes(
                     && GenerationEnd.Of(await client.GetDataAsync(path)) is { } ending
                 )
                 {
-                    watching.Ended.TrySetResult(ending);
+                    shared.Ended.TrySetResult(ending);
                 }
 
                 await seen.Watch.RemoveAsync();
-                if (seen.Value is not null && !watching.Ended.Task.IsCompleted)
+                if (seen.Value is not null && !shared.Ended.Task.IsCompleted)
                 {
                     // The znode exists but is unreadable, so no watch event will end the next wait.
-                    await Task.Delay(s_pause, clock);
+                    await Task.Delay(s_retryDelay, clock);
                 }
             }
             catch (SessionEndedException)
             {
-                watching.Ended.TrySetResult(null);
+                shared.Ended.TrySetResult(null);
             }
             catch (ZooKeeperException)
             {
                 // The client is reconnecting, or the server is busy.
-                await Task.Delay(s_pause, clock);
+                await Task.Delay(s_retryDelay, clock);
             }
         }
     }
@@ -213,14 +213,14 @@ internal sealed class GenerationOutcomes(
     private string ShardOf(string barrier) => $"{_records}/{KeyedRequest.ShardOf(SHA256.HashData(Encoding.UTF8.GetBytes(barrier)))}";
 
     /// <summary>The shared watch of all local requests that wait for one generation.</summary>
-    private sealed class Watching
+    private sealed class SharedWatch
     {
         internal int Callers { get; set; }
 
         internal TaskCompletionSource<GenerationEnd?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Completes when the last caller has left.</summary>
-        internal TaskCompletionSource Left { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource Abandoned { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }
 

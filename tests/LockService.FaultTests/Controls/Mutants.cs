@@ -225,8 +225,8 @@ internal static class Mutants
             [
                 new(
                     Recipes + "Barriers/BarrierArrival.cs",
-                    "if (step.State == ParticipantState.Over && _generation is not null",
-                    "if (step.State == ParticipantState.Doubtful && _generation is not null"
+                    "if (step.State == ParticipantState.NotListed && _generation is not null",
+                    "if (step.State == ParticipantState.LivenessUnknown && _generation is not null"
                 ),
             ],
         },

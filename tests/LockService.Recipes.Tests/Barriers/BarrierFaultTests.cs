@@ -24,7 +24,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
 
             ArriveResult[] results = await Eventually.CompletesAsync("both calls complete", Task.WhenAll(leaver, last));
 
-            long?[] generations = [.. results.Select(result => (result as ArriveResult.Through)?.Generation.Generation)];
+            long?[] generations = [.. results.Select(result => (result as ArriveResult.Passed)?.Generation.Generation)];
             Assert.Equal(generations[0], generations[1]);
             together += generations[0] is null ? 0 : 1;
         }
@@ -175,7 +175,7 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         );
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
-        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
+        Assert.IsType<ArriveResult.Passed>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
 
     private static Task ThereAsync(TestInstance instance, params string[] participants) =>
         Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>

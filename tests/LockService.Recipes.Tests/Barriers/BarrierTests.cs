@@ -97,7 +97,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Task<ArriveResult> a = ArriveAsync(_one, "a", 3, cancellationToken: hangUp.Token);
         await ThereAsync(_two, "a");
 
-        Assert.Equal(3, Assert.IsType<ArriveResult.OtherParties>(await ArriveAsync(_two, "b", 2)).Parties);
+        Assert.Equal(3, Assert.IsType<ArriveResult.PartiesMismatch>(await ArriveAsync(_two, "b", 2)).Parties);
         await hangUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => a);
         await ThereAsync(_two);
@@ -268,7 +268,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
             TimeSpan.FromMinutes(4)
         );
 
-        BarrierGeneration[] generations = [.. results.Select(result => Assert.IsType<ArriveResult.Through>(result).Generation)];
+        BarrierGeneration[] generations = [.. results.Select(result => Assert.IsType<ArriveResult.Passed>(result).Generation)];
         Assert.Single(generations.Select(one => one.Generation).Distinct());
         Assert.Equal(BarrierRecipe.MaxParties, generations[0].Participants.DistinctBy(one => one.Participant).Count());
         Assert.All(generations[0].Participants, one => Assert.Equal(data.Length, one.Data.Length));
@@ -277,7 +277,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     private static string Names(BarrierGeneration generation) => string.Join(',', generation.Participants.Select(one => one.Participant));
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
-        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
+        Assert.IsType<ArriveResult.Passed>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
 
     private static async Task<BarrierEvent[]> ReadAsync(Subscription<BarrierEvent> events, int count)
     {

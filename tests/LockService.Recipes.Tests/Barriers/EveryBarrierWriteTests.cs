@@ -112,7 +112,7 @@ public abstract class EveryBarrierWriteTests(ZooKeeperFixture zookeeper, LossRun
         );
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
-        Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
+        Assert.IsType<ArriveResult.Passed>(await Eventually.CompletesAsync("the arrival completes", arrival)).Generation;
 
     private static Task ThereAsync(TestInstance instance, params string[] participants) =>
         Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>

@@ -88,7 +88,7 @@ internal sealed class BarrierPlay : IPlay
             Enumerable.Range(0, insists && _random.Next(4) == 0 ? 2 : 1).Select(copy => SettleAsync(instance + copy, copy))
         );
 
-        ArriveResult.Through[] through = [.. answers.Select(answer => answer.Value).OfType<ArriveResult.Through>()];
+        ArriveResult.Passed[] through = [.. answers.Select(answer => answer.Value).OfType<ArriveResult.Passed>()];
         var arrival = new Arrival
         {
             Barrier = name,
@@ -147,7 +147,7 @@ internal sealed class BarrierPlay : IPlay
                     };
                     ArriveResult result = await service.Barriers.ArriveAsync(name, options, aborted);
                     return new Answer<ArriveResult>(
-                        result is ArriveResult.Through ? Answer<ArriveResult>.Ok : Answer<ArriveResult>.Held,
+                        result is ArriveResult.Passed ? Answer<ArriveResult>.Ok : Answer<ArriveResult>.Held,
                         result
                     );
                 },

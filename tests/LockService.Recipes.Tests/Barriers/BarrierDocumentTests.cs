@@ -1,0 +1,18 @@
+using System.Text;
+using LockService.Recipes.Barriers;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Barriers;
+
+/// <summary>The stored format of barriers.</summary>
+public sealed class BarrierDocumentTests
+{
+    [Fact]
+    public void Waiter_stores_its_instance_in_the_field_place()
+    {
+        byte[] stored = BarrierDocument.New().With(2, "a", null, [], new BarrierWaiter("request", "instance")).ToBytes();
+
+        Assert.Contains("""{"id":"request","place":"instance"}""", Encoding.UTF8.GetString(stored), StringComparison.Ordinal);
+        Assert.Equal("instance", Assert.Single(BarrierDocument.Parse(stored)!.Callers).InstanceId);
+    }
+}
