@@ -58,7 +58,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} messages are ready, but none has been dequeued for 15 minutes."
+          summary: "{{ $value }} messages are ready, but none has been dequeued from any queue for 15 minutes."
           runbook_url: docs/operations/troubleshooting.md#messagesnottaken
 
       - alert: DeadLetters

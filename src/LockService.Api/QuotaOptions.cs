@@ -8,13 +8,15 @@ internal sealed class QuotaOptions
 {
     private static readonly CoordinationOptions s_defaults = new();
 
-    /// <summary>The request rate allowed to each principal, or to each address without one. Probes do not count. Default: no limit.</summary>
+    /// <summary>
+    /// The request rate allowed to each principal, and to each anonymous IP address. Health probes do not count. Default: no limit.
+    /// </summary>
     [Range(1, 1_000_000)]
     public int? RequestsPerSecond { get; set; }
 
     /// <summary>
-    /// The share of waiters, connections, unread responses and storage that one client may use. Default: 50 for principals and no limit
-    /// for anonymous clients. If it is set, it also applies to each anonymous address.
+    /// The percentage of waiters, connections, unread responses and storage that one client may use. Default: 50 for principals and no
+    /// limit for anonymous clients. If it is set, it also applies to each anonymous address.
     /// </summary>
     [Range(1, 100)]
     public int? PrincipalSharePercent { get; set; }

@@ -13,13 +13,16 @@ internal sealed partial class ServerOptions : IValidatableObject
     public string? PathBase { get; set; }
 
     /// <summary>
-    /// The most HTTP connections in use at once, and the most WebSockets. Further connections can only call the health probes. Each
-    /// connection costs memory and a file descriptor. Default: 10,000.
+    /// The maximum number of HTTP connections in use, and separately of WebSockets. Further connections are served only for health probes,
+    /// renewals and releases. Each connection costs memory and a file descriptor. Default: 10,000.
     /// </summary>
     [Range(1, 1_000_000)]
     public int MaxConnections { get; set; } = 10_000;
 
-    /// <summary>The most waiters for locks on this instance, and the most for all other primitives together. Default: 10,000.</summary>
+    /// <summary>
+    /// The maximum number of waiters on this instance. It applies separately to waiters for leases, for messages and at barriers, and to
+    /// listeners for changes, such as event streams. Default: 10,000.
+    /// </summary>
     [Range(1, 10_000)]
     public int MaxWaiters { get; set; } = 10_000;
 

@@ -25,7 +25,9 @@ public partial class Elections
 
     internal ILogger Logger => _logger;
 
-    /// <summary>Becomes the leader, waiting for up to <see cref="LeaseOptions.Wait"/>. Candidates are served in order of arrival.</summary>
+    /// <summary>
+    /// Becomes the leader, waiting for up to <see cref="LeaseOptions.Wait"/>. Candidates are elected by priority, then in arrival order.
+    /// </summary>
     /// <param name="name">The election's name.</param>
     /// <param name="options">The candidate's name, the TTL and the wait. By default the call does not wait.</param>
     /// <param name="cancellationToken">Withdraws the candidate.</param>

@@ -20,8 +20,8 @@ public abstract record LeaseOptions
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Waiters with a higher priority are served first. To prevent starvation, the longest waiter is served after being overtaken nine
-    /// times. Ignored when acquiring several locks. Default 0, range 0 to 9.
+    /// Waiters with a higher priority are served first. To prevent starvation, the longest-waiting client is served after being overtaken
+    /// nine times. Applies only to single locks, semaphores and elections. Default 0, range 0 to 9.
     /// </summary>
     public int Priority { get; init; }
 
@@ -31,7 +31,9 @@ public abstract record LeaseOptions
     /// </summary>
     public TimeSpan? Margin { get; init; }
 
-    /// <summary>Key-value pairs that other clients can read from the resource's state. Default: none.</summary>
+    /// <summary>
+    /// Key-value pairs that other clients can read from the resource's state. Ignored by elections and groups. Default: none.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Metadata { get; init; } = s_none;
 
     internal TimeSpan MarginOrDefault => Margin ?? (Ttl / 5);

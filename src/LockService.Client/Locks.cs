@@ -20,7 +20,8 @@ public class Locks
         (_calls, _leases, _events, _owner) = (calls, leases, events, owner);
 
     /// <summary>
-    /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default not at all). Waiters are served in order of arrival.
+    /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default not at all). Waiters are served by priority, then in
+    /// arrival order.
     /// </summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">
@@ -192,7 +193,7 @@ public sealed record LockOptions : LeaseOptions
     public LockMode Mode { get; init; }
 
     /// <summary>
-    /// How long the lock stays unavailable after this lease expires without a release, so that writes in flight can finish. Default 0,
+    /// How long the lock stays unavailable after this lease expires or is force-released, so that writes in flight can finish. Default 0,
     /// range 0 to 10 min.
     /// </summary>
     public TimeSpan LockDelay { get; init; }

@@ -37,7 +37,7 @@ public class QueueMessages
     }
 
     /// <summary>Changes the delivery time or the priority of a message or a dead letter.</summary>
-    /// <returns>The changed message; null if it has been acknowledged since.</returns>
+    /// <returns>The changed message; null if a consumer has already acknowledged it since the change.</returns>
     /// <exception cref="LockServiceException">The message does not exist or is leased, or the request failed.</exception>
     public virtual async Task<QueueMessageReply?> ChangeAsync(
         string queue,

@@ -199,10 +199,13 @@ public sealed record EnqueueOptions
     /// <summary>Messages with a higher priority are delivered first. Default 0, range 0 to 9.</summary>
     public int Priority { get; init; }
 
-    /// <summary>How long an unacknowledged message is kept. Range 1 ms to 14 days. Default: null, for no limit of its own.</summary>
+    /// <summary>How long an unacknowledged message is kept. Range 1 ms to 14 days. Default: null, for no limit.</summary>
     public TimeSpan? Ttl { get; init; }
 
-    /// <summary>Drops the message if another with this key was enqueued within the queue's deduplication window. Default: none.</summary>
+    /// <summary>
+    /// Drops the message if another with this key was enqueued within the queue's deduplication window or, if the queue deduplicates
+    /// <c>until-acked</c>, is still in the queue. Default: none.
+    /// </summary>
     public string? DeduplicationKey { get; init; }
 
     /// <summary>Messages with the same group id are delivered one at a time, in order. Default: none.</summary>

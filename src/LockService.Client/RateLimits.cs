@@ -72,7 +72,10 @@ public class RateLimits
                 .ConfigureAwait(false)
         ).ThrowIfFailed();
 
-    /// <summary>Reads a rate limit as of its last use, or returns null if it is full.</summary>
+    /// <summary>
+    /// Reads a rate limit's current state, under the parameters of its last successful take. Returns null if the limit was never used, or
+    /// was deleted because it was idle.
+    /// </summary>
     public virtual Task<RateLimitReply?> GetAsync(string name, CancellationToken cancellationToken = default) =>
         _calls.ReadOrNullAsync<RateLimitReply>(ResourcePath.Of(Kind, name), cancellationToken);
 

@@ -14,7 +14,8 @@ public class Schedules
     internal Schedules(ServiceCaller calls) => _calls = calls;
 
     /// <summary>
-    /// Creates or replaces a schedule. Safe to call at every start: unchanged times keep their next run, and a pause stays.
+    /// Creates or replaces a schedule. Safe to call at every start: if the timing is unchanged, the next run is kept, and a paused schedule
+    /// stays paused.
     /// </summary>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable for too long.</exception>
     public virtual async Task<ScheduleReply> SetAsync(
@@ -37,7 +38,7 @@ public class Schedules
     public virtual Task<ScheduleReply> PauseAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
         PostAsync(name, "pause", reason, cancellationToken);
 
-    /// <summary>Resumes a schedule at its next future run. Runs that fell into the pause are dropped.</summary>
+    /// <summary>Resumes a schedule at its next future run. Runs that were due during the pause are dropped.</summary>
     /// <inheritdoc cref="PauseAsync"/>
     public virtual Task<ScheduleReply> ResumeAsync(string name, string? reason = null, CancellationToken cancellationToken = default) =>
         PostAsync(name, "resume", reason, cancellationToken);

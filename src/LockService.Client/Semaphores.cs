@@ -19,7 +19,8 @@ public class Semaphores
         (_calls, _leases, _events, _owner) = (calls, leases, events, owner);
 
     /// <summary>
-    /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/>. Waiters are served in order of arrival.
+    /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/>. Waiters are served by priority, then in arrival
+    /// order.
     /// </summary>
     /// <returns>The held permits. Dispose the handle to release them.</returns>
     /// <exception cref="LockServiceException">
@@ -60,7 +61,9 @@ public class Semaphores
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>False if the semaphore did not exist.</returns>
-    /// <exception cref="LockServiceException">Permits are held and <c>force</c> is false, or the request failed.</exception>
+    /// <exception cref="LockServiceException">
+    /// The semaphore has holders or waiters and <c>force</c> is false, or the request failed.
+    /// </exception>
     public virtual Task<bool> RemoveAsync(
         string name,
         bool force = false,

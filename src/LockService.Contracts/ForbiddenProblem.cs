@@ -3,6 +3,6 @@ namespace LockService.Contracts;
 /// <summary>The client lacks a required permission.</summary>
 public sealed record ForbiddenProblem : Problem
 {
-    /// <summary>The missing permission in the syntax of the principals file, such as `use locks/report`.</summary>
+    /// <summary>The missing permission in the syntax of the key file, such as `use locks/report`.</summary>
     public string? Missing { get; init; }
 }

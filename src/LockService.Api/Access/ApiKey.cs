@@ -15,7 +15,7 @@ internal static class ApiKey
     private const int SecretLength = 43;
 
     /// <summary>Generates a key.</summary>
-    /// <returns>The key to give to the client, and its entry for the principals file.</returns>
+    /// <returns>The key to give to the client, and its entry for the key file.</returns>
     internal static (string Key, PrincipalKey Entry) New()
     {
         string id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));

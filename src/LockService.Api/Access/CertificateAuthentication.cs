@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Access;
 
-/// <summary>Authenticates client certificates issued by the configured authorities. The principals file maps them to principals.</summary>
+/// <summary>Authenticates client certificates issued by the configured authorities. The key file maps them to principals.</summary>
 internal static class CertificateAuthentication
 {
     internal const string SchemeName = CertificateAuthenticationDefaults.AuthenticationScheme;
@@ -26,7 +26,7 @@ internal static class CertificateAuthentication
         {
             AllowedCertificateTypes = CertificateTypes.Chained,
             ChainTrustValidationMode = X509ChainTrustMode.CustomRootTrust,
-            // To revoke access, the operator removes the certificate from the principals file.
+            // To revoke access, the operator removes the certificate from the key file.
             RevocationMode = X509RevocationMode.NoCheck,
             Events = new CertificateAuthenticationEvents { OnCertificateValidated = Accept },
         };

@@ -13,7 +13,7 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
     private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
 
     /// <summary>
-    /// Parses a name from the principals file. The kind is unambiguous: a subject starts with an attribute type and <c>=</c>, a URI with a
+    /// Parses a name from the key file. The kind is unambiguous: a subject starts with an attribute type and <c>=</c>, a URI with a
     /// scheme and a colon, and a host name contains neither character.
     /// </summary>
     internal static CertificateName Parse(string text) =>

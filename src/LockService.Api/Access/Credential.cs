@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Authentication;
 
 namespace LockService.Api.Access;
 
-/// <summary>An API key or certificate name from the principals file, with the identity that it authenticates.</summary>
+/// <summary>An API key or certificate name from the key file, with the identity that it authenticates.</summary>
 internal sealed class Credential
 {
     /// <summary>

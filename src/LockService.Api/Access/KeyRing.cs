@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace LockService.Api.Access;
 
 /// <summary>
-/// The credentials in one version of the principals file. A reload builds a new key ring that reuses the unchanged credentials. Credentials
+/// The credentials in one version of the key file. A reload builds a new key ring that reuses the unchanged credentials. Credentials
 /// that were changed, removed or have expired are ended, which aborts their long-running requests.
 /// </summary>
 internal sealed class KeyRing

@@ -112,7 +112,7 @@ internal static class ConfigEndpoints
 
     /// <summary>List the versions of a configuration key</summary>
     /// <remarks>
-    /// Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
+    /// Returns up to the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
     /// </remarks>
     private static async Task<Results<OkJson<ConfigHistoryReply>, ConfigNotFound>> ListVersionsAsync(
         NameInPath path,

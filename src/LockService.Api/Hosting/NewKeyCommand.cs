@@ -3,7 +3,7 @@ using LockService.Api.Access;
 namespace LockService.Api.Hosting;
 
 /// <summary>
-/// The <c>new-key</c> command. It prints a new API key on the first line, and its entry for the principals file on the second.
+/// The <c>new-key</c> command. It prints a new API key on the first line, and its entry for the key file on the second.
 /// </summary>
 internal static class NewKeyCommand
 {

@@ -59,7 +59,7 @@ internal static class ServiceDefaults
         // Follow the client's sampling decision; without one, sample 1 % of requests.
         ["OTEL_TRACES_SAMPLER"] = "parentbased_traceidratio",
         ["OTEL_TRACES_SAMPLER_ARG"] = "0.01",
-        // Shutdown flushes three signals in turn, and must finish within 10 s even if the collector hangs.
+        // Shutdown flushes metrics, traces and logs in turn, and must finish within 10 s even if the collector hangs.
         ["OTEL_EXPORTER_OTLP_TIMEOUT"] = "2000",
     };
 

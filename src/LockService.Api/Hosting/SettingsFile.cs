@@ -76,7 +76,9 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
         {
             // With two wildcards in a category, the framework throws whenever a logger is created.
             bool isValid = Enum.GetNames<LogLevel>().Contains(value, StringComparer.OrdinalIgnoreCase) && key.AsSpan().Count('*') <= 1;
-            return isValid ? null : $"{key}={value} is not a category with one of {string.Join(", ", Enum.GetNames<LogLevel>())}.";
+            return isValid
+                ? null
+                : $"{key}={value} is not valid. Use at most one * and one of these levels: {string.Join(", ", Enum.GetNames<LogLevel>())}.";
         }
 
         return s_quotas.Any(quota => key.Equals($"{Setting.Section}:{quota}", StringComparison.OrdinalIgnoreCase))

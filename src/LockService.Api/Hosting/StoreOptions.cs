@@ -139,8 +139,8 @@ internal sealed partial class StoreOptions : IValidatableObject
         {
             yield return Setting.Error(
                 nameof(Bridges),
-                $"'{entry}' is not like shared-*=kazoo:/app/locks, with one of {string.Join(", ", Enum.GetNames<NativeRecipe>())} "
-                    + "and a znode path outside Root."
+                $"'{entry}' is not like shared-*=kazoo:/app/locks. Valid recipes: {string.Join(", ", Enum.GetNames<NativeRecipe>())}. "
+                    + "The znode path must be outside Root."
             );
         }
 
@@ -154,7 +154,7 @@ internal sealed partial class StoreOptions : IValidatableObject
         {
             yield return Setting.Error(
                 nameof(MetricNames),
-                $"'{entry}' is not like locks/report or queues/mail-*, with one of locks, elections, semaphores, groups, once, queues."
+                $"'{entry}' is not like locks/report or queues/mail-*. Valid kinds: locks, elections, semaphores, groups, once, queues."
             );
         }
 

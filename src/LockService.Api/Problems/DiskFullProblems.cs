@@ -22,7 +22,7 @@ internal static class DiskFullProblems
             RetryAfter = retryAfter,
         };
 
-    /// <summary>503: the store could not write even from its reserve.</summary>
+    /// <summary>503: the write failed because even the disk space that the store keeps in reserve is used up.</summary>
     internal static ProblemResult Unavailable() =>
         new(ProblemKind.StoreUnavailable with { Title = Title }, $"{Cause} The request was not applied. Free disk space and retry.");
 

@@ -134,7 +134,10 @@ internal static class RateLimitEndpoints
     }
 
     /// <summary>Reset a rate limit</summary>
-    /// <remarks>Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.</remarks>
+    /// <remarks>
+    /// Makes all tokens that were taken available again. Waiters get them first, in their original order. Returns 204 even if nothing was
+    /// taken.
+    /// </remarks>
     private static async Task<NoContent> RemoveAsync(
         NameInPath path,
         KeyInHeader key,

@@ -58,7 +58,7 @@ internal static class IdempotencyKey
             return null;
         }
 
-        // The message id is the only route value besides the name, which is part of the scope.
+        // Of the route values, only the message id must be in the fingerprint. The resource name is already part of the key's scope.
         string besides =
             $"\0{request.QueryString.Value}\0{request.Headers.IfMatch}\0{request.Headers.IfNoneMatch}{request.RouteValues.GetValueOrDefault("messageId")}";
         body.AppendData(Encoding.UTF8.GetBytes(besides));

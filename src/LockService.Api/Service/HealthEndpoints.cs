@@ -15,7 +15,7 @@ internal static class HealthEndpoints
 
     internal static void MapHealthProbes(this RouteGroupBuilder service)
     {
-        // The area also exempts the probes from the quotas, so a client at its limit cannot make the instance look unhealthy.
+        // PublicArea.Probes also exempts the probes from the quotas, so a client at its limit cannot make the instance look unhealthy.
         RouteGroupBuilder probes = service.MapGroup("").WithPermission(RouteAccess.Service, area: PublicArea.Probes);
         probes.MapProbe("/livez", runChecks: false, WriteLiveAsync).WithName("getLive");
 

@@ -125,7 +125,7 @@ internal static class SocketMessage
 
         if (request.Cancelled.IsEmpty && request.Method.Length == 0)
         {
-            request.Errors.Add("get", "is required, or post, put, patch or delete, with a path.");
+            request.Errors.Add("get", "is required unless post, put, patch or delete is given. Its value is the path.");
         }
 
         if (request.Cancelled.IsEmpty && !request.HasId)

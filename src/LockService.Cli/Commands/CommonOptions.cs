@@ -54,7 +54,9 @@ internal static class CommonOptions
         return option;
     }
 
-    /// <summary>Checks that a text is one JSON value. It is copied into the request unparsed, so anything else would corrupt that.</summary>
+    /// <summary>
+    /// Checks that a text is one JSON value. It is copied into the request unparsed, so anything else would corrupt the request.
+    /// </summary>
     /// <exception cref="ArgumentException">The text is not valid JSON.</exception>
     internal static JsonText ParseJson(string text, string what)
     {

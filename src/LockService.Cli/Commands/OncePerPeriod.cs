@@ -10,7 +10,7 @@ namespace LockService.Cli.Commands;
 /// <remarks>
 /// <list type="number">
 /// <item>The client that acquires the lock runs the command. After the release, the minimum hold (<see cref="LockOptions.MinHold"/>) keeps
-/// the lock closed for the rest of the period.</item>
+/// the lock unavailable for the rest of the period.</item>
 /// <item>The other clients alternate between waiting for the lock and reading its state. They exit when they see that the command has succeeded.</item>
 /// <item>If the command fails, the lock is reopened, and the next waiter runs it. If the machine dies, its lease expires first.</item>
 /// <item>If the command succeeds near or after the end of the minimum hold, a plain release would grant the lock to a waiter, which could
@@ -27,11 +27,14 @@ internal sealed class OncePerPeriod
     private const string MetadataKey = "oncePer";
 
     /// <summary>
-    /// The next run may start a tenth of the period early, up to this. Cron starts imprecisely, and one day a year has 23 hours.
+    /// The next run may start a tenth of the period early, but no more than this. Cron's start times vary, and one day a year has 23 hours.
     /// </summary>
     private static readonly TimeSpan s_maxEarly = TimeSpan.FromHours(2);
 
-    /// <summary>Step 4 is skipped if the lock stays closed for this many poll intervals, because the waiters then see that instead.</summary>
+    /// <summary>
+    /// Step 4 is skipped if the minimum hold lasts at least this many more poll intervals, because the waiters then see the minimum hold
+    /// and exit.
+    /// </summary>
     private const int PollsToNotice = 3;
 
     /// <summary>The longest time for which the runner waits for the waiters to leave.</summary>

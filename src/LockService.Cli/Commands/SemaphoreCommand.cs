@@ -23,7 +23,7 @@ internal static class SemaphoreCommand
     private static CliCommand Run()
     {
         var permits = new Option<int>("--permits") { Description = "The number of permits to acquire.", DefaultValueFactory = _ => 1 };
-        var limit = new Option<int?>("--limit") { Description = "The total number of permits. Required unless it has been set." };
+        var limit = new Option<int?>("--limit") { Description = "The total number of permits. Required for a new semaphore." };
         var command = new CliCommand(
             "run",
             "Run a command while holding permits.",

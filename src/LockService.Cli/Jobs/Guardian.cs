@@ -22,10 +22,10 @@ internal static unsafe class Guardian
     /// <summary>The hidden first argument that makes <c>lockctl</c> run as a guardian.</summary>
     internal const string Command = "guard-job";
 
-    /// <summary>The process name. It differs from <c>lockctl</c>, so that killing that by name leaves the guardian alive.</summary>
+    /// <summary>The process name. It differs from <c>lockctl</c>, so that killing lockctl by name leaves the guardian alive.</summary>
     internal const string Name = "job-guardian";
 
-    /// <summary>The file descriptor from which it reads deadlines.</summary>
+    /// <summary>The file descriptor from which the guardian reads deadlines.</summary>
     internal const int DeadlineDescriptor = 3;
 
     private const int NameProcess = 15;
@@ -143,7 +143,7 @@ internal static unsafe class Guardian
         }
         catch (Exception e)
         {
-            ErrorOutput.Write($"killing the job, because its guardian failed: {e}");
+            ErrorOutput.Write($"killing the job, because its watchdog process failed: {e}");
             Posix.Signal(-Environment.ProcessId, Posix.Kill);
         }
     }

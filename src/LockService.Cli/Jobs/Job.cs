@@ -42,7 +42,7 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
 
         if (guardian < 0)
         {
-            throw new InvalidOperationException($"The job's guardian could not be started: error {-guardian}.");
+            throw new InvalidOperationException($"The job's watchdog process could not be started: error {-guardian}.");
         }
 
         bool hasTerminal = signals is not null && Posix.ForegroundGroup(StandardInput) == Posix.OwnGroup();

@@ -170,7 +170,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
         await ReleaseAsync([lease]).ConfigureAwait(false);
     }
 
-    /// <summary>Releases a lease in the background, and cancels its token for any code that kept only that.</summary>
+    /// <summary>
+    /// Releases a lease in the background, and cancels its <c>Lost</c> token, for code that kept the token but not the handle.
+    /// </summary>
     internal void Abandon(Lease lease)
     {
         lease.Lose();

@@ -79,7 +79,7 @@ internal sealed partial class QueueConsumer(
 
     /// <summary>
     /// The response does not say when during the poll the messages were leased, so their leases are counted from the start of the request.
-    /// After a long poll that leaves too little time, and the leases are extended before any handler starts.
+    /// After a long poll, too little lease time may remain, so the leases are extended before any handler starts.
     /// </summary>
     private async Task<IReadOnlyList<(MessageReply Message, Lease Lease)>> DequeueAsync(int max, CancellationToken cancellationToken)
     {

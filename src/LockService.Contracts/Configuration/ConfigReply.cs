@@ -65,7 +65,7 @@ public sealed record ConfigListReply(
 );
 
 /// <summary>The retained versions of a configuration key.</summary>
-/// <param name="Items">The versions, newest first. At least the last 20 are retained.</param>
+/// <param name="Items">The versions, newest first. Only the last 20 are retained.</param>
 public sealed record ConfigHistoryReply([property: Required] IReadOnlyList<ConfigReply> Items);
 
 /// <summary>Reports that a configuration key was deleted. It is also the data of the `removed` event.</summary>

@@ -21,7 +21,7 @@ public sealed record LockListReply(
 /// <param name="Name">The lock's name.</param>
 /// <param name="Held">False if the lock has no holder but is in its lock delay or minimum hold.</param>
 /// <param name="Mode">The mode in which the lock is held, or null if it has no holder.</param>
-/// <param name="Holders">The holders; more than one only in shared mode.</param>
+/// <param name="Holders">The first 100 holders. There is more than one only in shared mode.</param>
 /// <param name="QueueLength">The total number of waiters.</param>
 /// <param name="LockDelayRemainingMs">
 /// The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise

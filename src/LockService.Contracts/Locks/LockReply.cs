@@ -7,7 +7,7 @@ namespace LockService.Contracts.Locks;
 /// <param name="Name">The lock's name.</param>
 /// <param name="Held">Whether the lock has at least one holder.</param>
 /// <param name="Mode">The mode in which the lock is held, or null if it has no holder.</param>
-/// <param name="Holders">The holders; more than one only in shared mode.</param>
+/// <param name="Holders">The first 100 holders. There is more than one only in shared mode.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">The total number of waiters.</param>
 /// <param name="LockDelayRemainingMs">

@@ -5,7 +5,7 @@ namespace LockService.Contracts.RateLimits;
 
 /// <summary>The result of a successful take from a rate limit.</summary>
 /// <param name="Name">The name of the limit.</param>
-/// <param name="Allowed">Always true. A rejected take is a 429.</param>
+/// <param name="Allowed">Always true in a successful response. A rejected take is a 429, in which this field is false.</param>
 /// <param name="Remaining">The tokens that can now be taken without waiting.</param>
 /// <param name="RetryAfterMs">Always 0 in a successful response.</param>
 /// <param name="ResetMs">The time in milliseconds until the whole limit is available again, if nothing more is taken.</param>

@@ -41,7 +41,9 @@ public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
     [TimeZoneName, DefaultValue(DefaultTimeZone)]
     public string? TimeZone { get; set; }
 
-    /// <summary>With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.</summary>
+    /// <summary>
+    /// With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
+    /// </summary>
     [Range(1, MaxLimit)]
     public long? Burst { get; set; }
 

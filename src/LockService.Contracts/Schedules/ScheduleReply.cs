@@ -18,7 +18,7 @@ namespace LockService.Contracts.Schedules;
 /// <param name="NextAt">The next run; null unless the schedule is active. A time in the past means that the run is late.</param>
 /// <param name="LastAt">The time for which the last enqueued message was scheduled; null if there was none.</param>
 /// <param name="LastMessageId">The ID of the last enqueued message; null if there was none.</param>
-/// <param name="SkippedRuns">How many runs enqueued no message. Runs that fell into a pause are not counted.</param>
+/// <param name="SkippedRuns">How many runs enqueued no message. Runs that were due while the schedule was paused are not counted.</param>
 /// <param name="LastSkipped">The most recent skip. Omitted if no run was skipped.</param>
 /// <param name="Principal">The principal that last set the schedule. Omitted if it was set without authentication.</param>
 /// <param name="Error">Why the schedule is suspended or invalid. Omitted otherwise.</param>

@@ -24,8 +24,9 @@ public sealed record SetScheduleRequest : IValidatableObject
     public NewMessage? Message { get; set; }
 
     /// <summary>
-    /// A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). With six fields, the first is the second.
-    /// If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent.
+    /// A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). An optional sixth field, written first,
+    /// gives the seconds. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested
+    /// equivalent.
     /// </summary>
     [Text(MaxCronLength)]
     public string? Cron { get; set; }
@@ -39,7 +40,7 @@ public sealed record SetScheduleRequest : IValidatableObject
     public long? EveryMs { get; set; }
 
     /// <summary>
-    /// What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, `skip` none.
+    /// What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, and `skip` enqueues nothing.
     /// </summary>
     [AllowedValues("once", "skip"), DefaultValue("once")]
     public string Missed { get; set; } = "once";

@@ -23,7 +23,7 @@ public sealed record NoPermitsProblem : Problem
     /// <summary>The number of permits that are not held.</summary>
     public int? Available { get; init; }
 
-    /// <summary>The current holders.</summary>
+    /// <summary>The first 100 holders.</summary>
     public IReadOnlyList<PermitHolderReply>? Holders { get; init; }
 
     /// <summary>The number of waiters.</summary>
