@@ -69,7 +69,7 @@ public sealed class CounterVersionTests(CounterVersionTests.AgedCounters counter
     [Theory]
     [InlineData(-2)]
     [InlineData(-1)]
-    public async Task Rejection_set_and_removal_work_at_versions_minus_two_and_minus_one(int version)
+    public async Task Counter_can_reject_an_increment_be_deleted_and_be_set_after_its_znode_version_wrapped_to_negative(int version)
     {
         await using TestInstance instance = await StartAtAsync(version);
 

@@ -127,31 +127,31 @@ internal sealed class BodyPieces
 
     /// <summary>Streams a body piece by piece. Each buffer is valid only until the next one is requested.</summary>
     /// <param name="version">A version whose body is in pieces.</param>
-    /// <param name="forms">The data of the body's znode, which gives the encoding of each piece.</param>
+    /// <param name="encodings">The data of the body's znode, which gives the encoding of each piece.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StoreUnavailableException">A piece could not be read in time, or the version was removed meanwhile.</exception>
     internal async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
         StoredVersion version,
-        ReadOnlyMemory<byte> forms,
+        ReadOnlyMemory<byte> encodings,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
         byte[] unpacked = new byte[PieceBytes];
-        for (int i = 0; i < forms.Length; i++)
+        for (int i = 0; i < encodings.Length; i++)
         {
             ReadOnlyMemory<byte> piece = await _bodies.ReadAsync(
                 $"{version.Body}/{i}",
-                version.PiecesBytes!.Value / forms.Length,
+                version.PiecesBytes!.Value / encodings.Length,
                 ReadAsync,
                 cancellationToken
             ) ?? throw new StoreUnavailableException("The version was deleted while it was being read.");
             int length = 0;
-            if (forms.Span[i] == Brotli && !BrotliDecoder.TryDecompress(piece.Span, unpacked, out length))
+            if (encodings.Span[i] == Brotli && !BrotliDecoder.TryDecompress(piece.Span, unpacked, out length))
             {
                 throw new InvalidDataException($"Piece {i} of the body {version.Body} is damaged.");
             }
 
-            yield return forms.Span[i] == Brotli ? unpacked.AsMemory(0, length) : piece;
+            yield return encodings.Span[i] == Brotli ? unpacked.AsMemory(0, length) : piece;
         }
     }
 
@@ -195,16 +195,16 @@ internal sealed class BodyPieces
     {
         byte[] packed = new byte[PieceBytes];
         var pieces = new ReadOnlyMemory<byte>[(body.Length + PieceBytes - 1) / PieceBytes];
-        byte[] forms = new byte[pieces.Length];
+        byte[] encodings = new byte[pieces.Length];
         for (int i = 0; i < pieces.Length; i++)
         {
             ReadOnlyMemory<byte> piece = body[(i * PieceBytes)..Math.Min((i + 1) * PieceBytes, body.Length)];
             // Savings of less than a quarter are not worth the decompression on every read.
             bool isSmaller = BrotliEncoder.TryCompress(piece.Span, packed.AsSpan(0, piece.Length / 4 * 3), out int length, Quality, Window);
-            (pieces[i], forms[i]) = isSmaller ? (packed.AsSpan(0, length).ToArray(), Brotli) : (piece, Uncompressed);
+            (pieces[i], encodings[i]) = isSmaller ? (packed.AsSpan(0, length).ToArray(), Brotli) : (piece, Uncompressed);
         }
 
-        return new NewPieces($"{_path}/{ConfigBodies.NewName()}", pieces, forms);
+        return new NewPieces($"{_path}/{ConfigBodies.NewName()}", pieces, encodings);
     }
 
     private async Task WriteAsync(NewPieces pieces)

@@ -42,7 +42,10 @@ internal sealed record LeaseRecord
     /// </summary>
     public long MinHoldMs { get; init; }
 
-    /// <summary>For the delay that completes a minimum hold, its end on the shared clock. Otherwise, or if that is unknown, 0.</summary>
+    /// <summary>
+    /// For a lease that was released before its minimum hold was over: when that hold ends, in milliseconds on the shared clock. 0 for
+    /// other leases, and if the shared time was unknown.
+    /// </summary>
     public long OpensAt { get; init; }
 
     /// <summary>Exclusive or shared. Ignored for semaphores.</summary>

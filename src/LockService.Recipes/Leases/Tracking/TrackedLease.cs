@@ -42,7 +42,7 @@ internal sealed class TrackedLease
     /// <summary>Replaces <see cref="Ttl"/> if another instance or the shared clock has shown that less time remains.</summary>
     internal TimeSpan? Left { get; set; }
 
-    /// <summary>The value of <see cref="LeaseRecord.OpensAt"/>; 0 once it has been converted to <see cref="Left"/>.</summary>
+    /// <summary>When a minimum hold ends, in milliseconds on the shared clock; 0 once it has been converted to <see cref="Left"/>.</summary>
     internal long OpensAt { get; set; }
 
     /// <summary>The secondary znodes of a multi-lock lease, which have no TTL of their own.</summary>

@@ -86,7 +86,7 @@ internal sealed class MessageListing(
     private static bool IsBefore(SegmentName segment, MessageName? last) =>
         last is { } seen && (segment.Priority > seen.Priority || (segment.Priority == seen.Priority && segment.Index < seen.Segment.Index));
 
-    /// <summary>Reads messages, omitting deleted and expired ones.</summary>
+    /// <summary>Reads messages. Omits deleted messages, and expired messages unless a consumer still has them leased.</summary>
     private async Task<List<SeenMessage>> ReadAsync(
         ZooKeeperClient client,
         QueueTree tree,

@@ -48,7 +48,7 @@ internal sealed record DeliveryRecord
     /// <summary>The account that pays for this record and the message's marker: the last consumer, or the client that delayed it.</summary>
     public string? Account { get; init; }
 
-    /// <summary>The folder that holds the markers for a state; null for leased messages, which have no marker.</summary>
+    /// <summary>The folder that indexes the messages in a state, with one marker znode each; null for leased messages, which are not indexed.</summary>
     internal static QueueFolder? MarkOf(DeliveryState state) =>
         state switch
         {

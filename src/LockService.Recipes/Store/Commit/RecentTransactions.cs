@@ -12,15 +12,15 @@ namespace LockService.Recipes.Store.Commit;
 internal sealed class RecentTransactions(Func<long> allowance)
 {
     /// <summary>The default and minimum of <c>zookeeper.commitLogCount</c>.</summary>
-    private const int Kept = 500;
+    private const int CommitLogCount = 500;
 
     private readonly Lock _gate = new();
     private readonly Queue<(long Zxid, long Bytes)> _committed = new();
 
-    /// <summary>The bytes sent since the last known commit. ZooKeeper caches failed transactions too.</summary>
-    private long _open;
+    /// <summary>Bytes sent since the last known commit. They are counted with the next commit, because failed transactions are cached too.</summary>
+    private long _bytesSinceCommit;
     private long _bytes;
-    private Task _displacing = Task.CompletedTask;
+    private Task _eviction = Task.CompletedTask;
 
     /// <summary>Accounts for a transaction that is about to be sent, after evicting earlier ones if necessary.</summary>
     /// <param name="client">The session.</param>
@@ -32,21 +32,21 @@ internal sealed class RecentTransactions(Func<long> allowance)
     {
         while (true)
         {
-            long most = allowance();
-            Task displacing;
+            long limit = allowance();
+            Task eviction;
             lock (_gate)
             {
-                if (_displacing.IsCompleted && (_bytes + bytes <= most || _bytes <= most / 4))
+                if (_eviction.IsCompleted && (_bytes + bytes <= limit || _bytes <= limit / 4))
                 {
-                    _open += bytes;
+                    _bytesSinceCommit += bytes;
                     _bytes += bytes;
                     return;
                 }
 
-                displacing = _displacing = _displacing.IsCompleted ? DisplaceAsync(client, path, cancellationToken) : _displacing;
+                eviction = _eviction = _eviction.IsCompleted ? EvictAsync(client, path, cancellationToken) : _eviction;
             }
 
-            await displacing;
+            await eviction;
         }
     }
 
@@ -55,28 +55,28 @@ internal sealed class RecentTransactions(Func<long> allowance)
     {
         lock (_gate)
         {
-            _committed.Enqueue((zxid, _open));
-            _open = 0;
-            while (IsForgotten(_committed.Peek().Zxid, zxid))
+            _committed.Enqueue((zxid, _bytesSinceCommit));
+            _bytesSinceCommit = 0;
+            while (IsEvicted(_committed.Peek().Zxid, zxid))
             {
                 _bytes -= _committed.Dequeue().Bytes;
             }
         }
     }
 
-    private async Task DisplaceAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    private async Task EvictAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
     {
         Transaction small = new Transaction().Check(path, -1);
-        await Task.WhenAll(Enumerable.Range(0, Kept).Select(_ => client.CommitAsync(small, cancellationToken)));
+        await Task.WhenAll(Enumerable.Range(0, CommitLogCount).Select(_ => client.CommitAsync(small, cancellationToken)));
         lock (_gate)
         {
             _committed.Clear();
-            _open = _bytes = 0;
+            _bytesSinceCommit = _bytes = 0;
         }
     }
 
     /// <summary>
     /// Whether a transaction has left the cache. Zxids are consecutive within an epoch, and restart when a new leader is elected.
     /// </summary>
-    private static bool IsForgotten(long zxid, long last) => (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= Kept;
+    private static bool IsEvicted(long zxid, long last) => (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= CommitLogCount;
 }
