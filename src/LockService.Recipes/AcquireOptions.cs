@@ -167,6 +167,9 @@ public abstract record AcquireResult
     /// </summary>
     public sealed record ConversionConflict : AcquireResult;
 
+    /// <summary>The lock is shared with Curator or kazoo clients, whose recipes cannot change a holder's mode. Nothing was changed.</summary>
+    public sealed record ConversionUnsupported : AcquireResult;
+
     /// <summary>The lease that the request names has a different mode than the request. Nothing was changed.</summary>
     /// <param name="Mode">The mode of the existing lease.</param>
     public sealed record OtherMode(LockMode Mode) : AcquireResult;

@@ -4,11 +4,17 @@ namespace LockService.Recipes;
 
 /// <summary>The holders of a lock and its waiters.</summary>
 /// <param name="Name">The lock.</param>
-/// <param name="Holders">The holders; more than one only in shared mode.</param>
+/// <param name="Holders">The first 100 holders; more than one only in shared mode.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">Number of all waiters.</param>
 public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, IReadOnlyList<LockWaiter> Waiters, int QueueLength)
 {
+    /// <summary>The number of all holders, including those that <see cref="Holders"/> omits.</summary>
+    public int HolderCount => Holders.Count + UnlistedHolders;
+
+    /// <summary>The number of holders beyond the first 100.</summary>
+    internal int UnlistedHolders { get; init; }
+
     /// <summary>
     /// The approximate remaining lock delay or minimum hold time, during which the lock is not granted; null if neither applies.
     /// </summary>

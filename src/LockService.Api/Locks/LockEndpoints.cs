@@ -166,7 +166,8 @@ internal static class LockEndpoints
         {
             AcquireResult.Granted(var grant) => JsonResults.Ok(grant.ToReply()),
             AcquireResult.Held held => new LockHeld(held),
-            AcquireResult.ConversionConflict => new ConversionConflict(),
+            AcquireResult.ConversionConflict => ConversionConflict.OtherUpgrade(),
+            AcquireResult.ConversionUnsupported => ConversionConflict.Bridged(command.Name),
             _ => new LeaseLost(),
         };
     }

@@ -24,17 +24,24 @@ internal static class LockProblems
     internal static readonly ProblemKind ConversionConflict = new(
         LockErrorCodes.ConversionConflict,
         409,
-        "Another holder is upgrading the lock",
+        "The lock cannot be converted",
         "Another holder is already waiting to upgrade this lock, so a second upgrade would deadlock. You still hold the lock in shared "
             + "mode. Release it and acquire it again."
     );
 }
 
-/// <summary>409: two shared holders tried to upgrade at the same time, and this request came second.</summary>
-internal sealed class ConversionConflict()
-    : ProblemResult(LockProblems.ConversionConflict, LockProblems.ConversionConflict.Example),
-        IEndpointMetadataProvider
+/// <summary>409: the lease keeps its mode, and waiting would not change that.</summary>
+internal sealed class ConversionConflict(string detail) : ProblemResult(LockProblems.ConversionConflict, detail), IEndpointMetadataProvider
 {
+    /// <summary>Two shared holders tried to upgrade at the same time, and this request came second.</summary>
+    internal static ConversionConflict OtherUpgrade() => new(LockProblems.ConversionConflict.Example);
+
+    internal static ConversionConflict Bridged(string name) =>
+        new(
+            $"The lock '{name}' is shared with Curator or kazoo clients, so its mode cannot be changed. Release it and acquire it again "
+                + "in the other mode."
+        );
+
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(LockProblems.ConversionConflict));
 }
@@ -76,7 +83,7 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
             [] when state.Closed is not null => Closed(state),
             [] => $"The lock '{state.Name}' was about to be granted to another waiter.",
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
-            [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.Holders.Count - 1} more.",
+            [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.HolderCount - 1} more.",
         };
 }
 

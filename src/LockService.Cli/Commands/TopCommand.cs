@@ -79,7 +79,7 @@ internal static class TopCommand
             row.AddTo(table);
         }
 
-        return table.Title($"{rows.Length} locks are held");
+        return table.Title($"Locks: {rows.Length}");
     }
 
     /// <summary>Lists the held locks, with the longest queues first.</summary>

@@ -7,6 +7,9 @@ internal static class Holders
 {
     private const int Named = 5;
 
+    /// <summary>The service lists at most this many holders of a resource.</summary>
+    private const int MaxListed = 100;
+
     /// <summary>The holders are only informational, so reading them must not delay the command for long.</summary>
     private static readonly TimeSpan s_time = TimeSpan.FromSeconds(2);
 
@@ -31,6 +34,11 @@ internal static class Holders
     {
         string[] all = [.. owners];
         string named = string.Join(", ", all.Take(Named));
-        return all.Length <= Named ? named : $"{named} and {all.Length - Named} more";
+        return all.Length switch
+        {
+            <= Named => named,
+            < MaxListed => $"{named} and {all.Length - Named} more",
+            _ => $"{named} and at least {all.Length - Named} more",
+        };
     }
 }

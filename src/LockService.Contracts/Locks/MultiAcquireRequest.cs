@@ -62,7 +62,7 @@ public sealed record LockToAcquire
     public string Name { get; set; } = "";
 
     /// <summary>
-    /// `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock).
+    /// `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock).
     /// </summary>
     [DefaultValue("exclusive")]
     public LockMode Mode { get; set; }

@@ -174,7 +174,7 @@ internal sealed class LeaseCommands(
         if (isNative && request.Conversion is not null)
         {
             // The native recipes cannot change the mode of a contender without giving up its position.
-            return new AcquireResult.ConversionConflict();
+            return new AcquireResult.ConversionUnsupported();
         }
 
         if (options.MinHold > TimeSpan.Zero)

@@ -42,6 +42,19 @@ public sealed class LockConversionEndpointTests(ServiceFixture fixture)
         (await ConvertAsync(second, "exclusive")).ExpectProblem(410, "lease-lost");
     }
 
+    [Fact]
+    public async Task Conversion_of_a_bridged_lock_is_rejected_with_that_reason_and_keeps_the_lease()
+    {
+        await using InProcessService service = await InProcessService.StartAsync("Bridges=*=InterProcessReadWriteLock:/app/locks");
+        Caller caller = service.Caller;
+        string leaseId = (await caller.PostAsync($"{_lock}/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
+
+        Answer answer = await caller.PostAsync($"{_lock}/convert", $$"""{"leaseId":"{{leaseId}}","mode":"shared"}""");
+
+        Assert.Contains("Curator or kazoo", answer.ExpectProblem(409, "conversion-conflict").Text("detail"), StringComparison.Ordinal);
+        Assert.Equal("exclusive", (await caller.GetAsync(_lock)).Text("mode"));
+    }
+
     [Theory]
     [InlineData("""{"mode":"shared"}""", "leaseId")]
     [InlineData("""{"leaseId":"x"}""", "mode")]

@@ -60,6 +60,20 @@ public class LockEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
+    public async Task Lock_held_error_counts_holders_beyond_the_100_that_it_lists()
+    {
+        for (int i = 0; i < 105; i++)
+        {
+            (await AcquireAsync("""{"ttlMs":600000,"mode":"shared"}""")).Expect(200);
+        }
+
+        Answer answer = (await AcquireAsync()).ExpectProblem(409, "lock-held");
+
+        Assert.Equal(100, answer.Json["holders"]!.AsArray().Count);
+        Assert.EndsWith("and 104 more.", answer.Text("detail"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Retry_delay_is_capped_for_a_long_lease()
     {
         await AcquireAsync("""{"ttlMs":86400000}""");

@@ -245,6 +245,7 @@ internal sealed class LeaseReader(
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
             LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,
+            UnlistedHolders = queue.Holders.Skip(MaxHolders).Count(holder => !holder.IsDelay),
             Limit = queue.Limit,
             Held = queue.Held,
         };
