@@ -8,18 +8,21 @@ namespace LockService.Api.Hosting;
 /// (ZOOKEEPER-4394, 4409, 4712 and 4925). It sends the <c>srvr</c> command, which is enabled by default. The check runs in the background
 /// and ignores servers that do not respond.
 /// </summary>
-internal sealed partial class OldZooKeeperWarning(IReadOnlyList<ServerName> servers, TimeProvider clock, ILogger<OldZooKeeperWarning> log)
+internal sealed partial class OldZooKeeperWarning(IReadOnlyList<ServerName> servers, TlsOptions? tls, TimeProvider clock, ILogger<OldZooKeeperWarning> log)
     : BackgroundService
 {
     internal static readonly Version Safe = new(3, 9, 4);
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The configured servers; none with the embedded store or with TLS, because the check is sent in clear text.</summary>
-    internal static IReadOnlyList<ServerName> ServersToCheck(IServiceProvider services) =>
-        services.GetOptions<StoreOptions>().ZooKeeper is { } servers && !services.GetOptions<ZooKeeperSecurityOptions>().ZooKeeperTls
-            ? ConnectString.Parse(servers).Servers
-            : [];
+    /// <summary>Creates the check for the configured servers. With the embedded store it does nothing.</summary>
+    internal static OldZooKeeperWarning Create(IServiceProvider services) =>
+        new(
+            services.GetOptions<StoreOptions>().ZooKeeper is { } servers ? ConnectString.Parse(servers).Servers : [],
+            services.GetCoordinationOptions().Tls,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<ILogger<OldZooKeeperWarning>>()
+        );
 
     /// <summary>Parses the version from a response to <c>srvr</c>, or returns null if it has none.</summary>
     internal static Version? VersionIn(string answer) =>
@@ -34,7 +37,7 @@ internal sealed partial class OldZooKeeperWarning(IReadOnlyList<ServerName> serv
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stoppingToken);
         try
         {
-            if (VersionIn(await FourLetterWord.AskAsync(server, "srvr", tls: null, ends.Token)) is { } version && version < Safe)
+            if (VersionIn(await FourLetterWord.AskAsync(server, "srvr", tls, ends.Token)) is { } version && version < Safe)
             {
                 Log.CanLose(log, server, version);
             }

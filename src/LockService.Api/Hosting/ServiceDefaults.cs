@@ -48,6 +48,8 @@ internal static class ServiceDefaults
     {
         ["Logging:LogLevel:Default"] = "Information",
         ["Logging:LogLevel:Microsoft.AspNetCore"] = "Warning",
+        // Lowering the default level to reduce noise must not turn off the audit log.
+        [$"Logging:LogLevel:{Audit.Category}"] = "Information",
         // ServiceRunner logs the start-up messages.
         ["Logging:LogLevel:Microsoft.Hosting.Lifetime"] = "Warning",
         // The audit log already has one line for each failed authentication.
@@ -135,9 +137,7 @@ internal static class ServiceDefaults
         builder.Services.AddSingleton<CoordinationHost>();
         builder.Services.AddRecipes(services => services.GetRequiredService<CoordinationHost>().Coordination);
         builder.Services.AddHostedService(services => services.GetRequiredService<CoordinationHost>());
-        builder.Services.AddHostedService(services =>
-            ActivatorUtilities.CreateInstance<OldZooKeeperWarning>(services, OldZooKeeperWarning.ServersToCheck(services))
-        );
+        builder.Services.AddHostedService(OldZooKeeperWarning.Create);
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         if (SystemdWatchdog.Timeout is not null)
         {

@@ -169,7 +169,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.InternalError,
         500,
         "Internal server error",
-        "An unexpected error occurred. Search the service's log for the traceId."
+        "An unexpected error occurred. Search the service's log for the value of the X-Request-Id response header."
     );
 
     internal static readonly ProblemKind StoreUnavailable = new(

@@ -30,6 +30,16 @@ public sealed class AuditFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_a_file_the_audit_log_stays_on_when_the_default_log_level_is_Warning()
+    {
+        await using StandaloneService service = await StandaloneService.StartAsync(["Logging__LogLevel__Default=Warning"], ["LogFormat=json"]);
+
+        (await service.Caller.PostAsync("/v1/locks/audited/acquire")).Expect(200);
+
+        await Eventually.TrueAsync("the request is audited", () => service.Process.AuditedRequests().Count == 1);
+    }
+
+    [Fact]
     public void Ten_files_keep_the_newest_lines_without_a_gap()
     {
         string[] lines = [.. Enumerable.Range(100, 50).Select(number => $"{number}")];

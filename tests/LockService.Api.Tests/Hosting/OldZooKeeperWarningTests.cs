@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LockService.Api.Hosting;
 using LockService.Testing;
@@ -24,7 +26,7 @@ public sealed class OldZooKeeperWarningTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
         var log = new RecordingLogger<OldZooKeeperWarning>();
-        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, TimeProvider.System, log);
+        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, tls: null, TimeProvider.System, log);
 
         await warning.StartAsync(CancellationToken.None);
         using (TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync()))
@@ -38,5 +40,30 @@ public sealed class OldZooKeeperWarningTests
         await Eventually.CompletesAsync("the response is read", warning.ExecuteTask!);
         Assert.Equal(warned is null ? [] : [LogLevel.Warning], log.Lines.Select(line => line.Level));
         Assert.All(log.Lines, line => Assert.Contains($"{server.LocalEndpoint} is version {warned}.", line.Text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Old_server_is_reported_over_TLS()
+    {
+        using var authority = new CertificateAuthority();
+        using X509Certificate2 certificate = authority.IssueServer();
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var log = new RecordingLogger<OldZooKeeperWarning>();
+        var tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ServerName = "localhost" };
+        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, tls, TimeProvider.System, log);
+
+        await warning.StartAsync(CancellationToken.None);
+        using (TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync()))
+        {
+            await using var stream = new SslStream(client.GetStream());
+            await stream.AuthenticateAsServerAsync(certificate);
+            await stream.ReadExactlyAsync(new byte[4]);
+            await stream.WriteAsync("Zookeeper version: 3.8.0, built on 04/08/2022 16:35 GMT\n"u8.ToArray());
+            await stream.ShutdownAsync();
+        }
+
+        await Eventually.CompletesAsync("the response is read", warning.ExecuteTask!);
+        Assert.Contains("is version 3.8.0.", Assert.Single(log.Lines).Text, StringComparison.Ordinal);
     }
 }
