@@ -59,7 +59,7 @@ configuration=release
 analyzers=false
 hang_timeout=2h
 # Slowest first, so that both cores stay busy to the end.
-projects='Api.Tests FaultTests Interop.Tests Client.Tests ZooKeeper.Tests Deploy.Tests Console.Tests'
+projects='Interop.Tests Api.Tests Client.Tests FaultTests Console.Tests ZooKeeper.Tests Deploy.Tests'
 for directory in tests/*Tests; do
   name=${directory#tests/LockService.}
   [[ " $projects " == *" $name "* ]] || projects+=" $name"
@@ -124,28 +124,34 @@ if [[ ! -d $jars && $mode != simulate ]]; then
   echo "The fault suite runs on this machine's ZooKeeper. Versions before 3.9.4 can lose acknowledged writes, which the suite reports."
 fi
 
-# test_project NAME: runs one project's tests and prints their output in one piece.
+# test_project NAME [REPORT]: runs one project's tests and prints their output in one piece. REPORT names the log and result files.
 # shellcheck disable=SC2317 # Called through xargs.
 test_project() {
-  local project=LockService.$1 status
+  local project=LockService.$1 report=LockService.${2:-$1} status
   if [[ -d $jars && ($1 == FaultTests || $mode == deploy) ]]; then
     export LOCKSERVICE_ZOOKEEPER_JARS=$jars
   fi
   dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter" \
-    --results-directory "$results" --logger "trx;LogFileName=$project.trx" --logger 'console;verbosity=minimal' \
-    --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini < /dev/null > "$results/$project.log" 2>&1
+    --results-directory "$results" --logger "trx;LogFileName=$report.trx" --logger 'console;verbosity=minimal' \
+    --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini < /dev/null > "$results/$report.log" 2>&1
   status=$?
   # summary.sh counts an empty result file as a crash.
-  touch "$results/$project.trx"
-  printf '\n=== %s\n%s\n' "$project" "$(< "$results/$project.log")"
+  touch "$results/$report.trx"
+  printf '\n=== %s\n%s\n' "$report" "$(< "$results/$report.log")"
   [[ $status -eq 0 ]]
 }
+
+# A fault run keeps dozens of threads busy, which would starve the processes of other tests. So it runs first, and alone.
+status=0
+if [[ " $projects " == *' FaultTests '* ]]; then
+  filter="$filter&FullyQualifiedName~FaultSuiteTests" test_project FaultTests FaultSuite || status=1
+  filter+='&FullyQualifiedName!~FaultSuiteTests'
+fi
 
 export -f test_project
 export mode configuration filter results hang_timeout jars
 # shellcheck disable=SC2016 # The inner shell expands $1.
-xargs -n 1 -P 3 bash -c 'test_project "$1"' - <<< "$projects"
-status=$?
+xargs -n 1 -P 3 bash -c 'test_project "$1"' - <<< "$projects" || status=1
 
 cat "$reports"/{lockctl,faults,faults-embedded,kills,controls,simulation-controls,deploy}.txt 2> /dev/null
 exit "$status"

@@ -163,25 +163,37 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         }
     }
 
-    private static Task<JsonElement> PostAsync(Instance instance, string path, object body) =>
-        SendAsync(() => instance.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body));
+    /// <summary>Sends an idempotency key, so that a write whose outcome is unknown can be retried.</summary>
+    private static Task<JsonElement> PostAsync(Instance instance, string path, object body)
+    {
+        string key = Guid.NewGuid().ToString();
+        return SendAsync(async () =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(path, UriKind.Relative))
+            {
+                Content = JsonContent.Create(body),
+            };
+            request.Headers.Add("Idempotency-Key", key);
+            return await instance.Http.SendAsync(request);
+        });
+    }
 
     private static Task<JsonElement> GetAsync(Instance instance, string path) =>
         SendAsync(() => instance.Http.GetAsync(new Uri(path, UriKind.Relative)));
 
     /// <summary>
-    /// Retries a 503. On a loaded machine the stall can outlast the request's deadline, and a 503 is then the correct response: it applies
-    /// nothing and returns no stale state.
+    /// Retries a 503 or 504. On a loaded machine a request can miss its deadline, and these are then the correct responses: neither returns
+    /// stale state.
     /// </summary>
     private static async Task<JsonElement> SendAsync(Func<Task<HttpResponseMessage>> send)
     {
         HttpStatusCode status = default;
         string text = "";
-        await Eventually.TrueAsync("the instance returns a status other than 503", async () =>
+        await Eventually.TrueAsync("the instance returns a status other than 503 or 504", async () =>
         {
             using HttpResponseMessage response = await send();
             (status, text) = (response.StatusCode, await response.Content.ReadAsStringAsync());
-            return status != HttpStatusCode.ServiceUnavailable;
+            return status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout);
         });
         Assert.True(status < HttpStatusCode.MultipleChoices, $"{(int)status} {text}");
         return text.Length == 0 ? default : JsonElement.Parse(text);
