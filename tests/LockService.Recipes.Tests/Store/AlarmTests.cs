@@ -60,5 +60,42 @@ public sealed class AlarmTests
         Assert.Contains("ours", reason, StringComparison.Ordinal);
     }
 
+    /// <summary>An exception in a timer callback would end the process.</summary>
+    [Fact]
+    public async Task Timer_callback_that_arrives_after_the_run_does_nothing()
+    {
+        var clock = new CallbackClock();
+        var ran = new TaskCompletionSource();
+        await using var alarm = new Alarm(clock, s_pause, _ =>
+        {
+            ran.SetResult();
+            return null;
+        });
+        alarm.SetFor(0);
+        await Eventually.CompletesAsync("the callback has run", ran.Task);
+
+        Assert.Null(Record.Exception(() => clock.Callback!(null)));
+    }
+
+    [Fact]
+    public async Task Run_can_be_scheduled_beyond_the_longest_delay_of_a_timer()
+    {
+        await using var alarm = new Alarm(TimeProvider.System, s_pause, _ => null);
+
+        Assert.Null(Record.Exception(() => alarm.SetFor(In(TimeSpan.FromDays(60)))));
+    }
+
     private static long In(TimeSpan time) => Deadline.After(time, TimeProvider.System).Timestamp;
+
+    /// <summary>The system clock, with access to the callback of the timer that was created last.</summary>
+    private sealed class CallbackClock : TimeProvider
+    {
+        internal TimerCallback? Callback { get; private set; }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Callback = callback;
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

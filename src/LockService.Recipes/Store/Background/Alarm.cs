@@ -6,6 +6,12 @@ namespace LockService.Recipes.Store.Background;
 /// </summary>
 internal sealed class Alarm : IAsyncDisposable
 {
+    /// <summary>The value of <see cref="_at"/> while no run is scheduled.</summary>
+    private const long Never = long.MaxValue;
+
+    /// <summary>Timers reject delays above 49 days, so a later run is reached in several steps.</summary>
+    private static readonly TimeSpan s_maxTimerDelay = TimeSpan.FromDays(1);
+
     private readonly TimeProvider _clock;
     private readonly long _pause;
     private readonly Func<long, long?> _work;
@@ -14,7 +20,7 @@ internal sealed class Alarm : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly ITimer _timer;
     private long _notBefore;
-    private long _at = long.MaxValue;
+    private long _at = Never;
 
     /// <param name="clock">The source of time.</param>
     /// <param name="pause">The minimum interval between runs, so that work that is due at almost the same time shares one run.</param>
@@ -60,6 +66,12 @@ internal sealed class Alarm : IAsyncDisposable
         long now = _clock.GetTimestamp();
         lock (_gate)
         {
+            if (_at == Never)
+            {
+                // SetFor re-armed the timer while an earlier callback was still queued, and that callback has done the run.
+                return;
+            }
+
             if (now < _at)
             {
                 // Timers have a coarser resolution than the clock and may fire early.
@@ -69,7 +81,7 @@ internal sealed class Alarm : IAsyncDisposable
 
             // Clear the due time before the run, so that a concurrent SetFor schedules another run. Count the pause from the due time
             // instead of from now, so that timer lateness does not accumulate.
-            (_at, _notBefore) = (long.MaxValue, (now - _at < _pause ? _at : now) + _pause);
+            (_at, _notBefore) = (Never, (now - _at < _pause ? _at : now) + _pause);
         }
 
         long? next = now;
@@ -88,5 +100,9 @@ internal sealed class Alarm : IAsyncDisposable
         }
     }
 
-    private void SetTimer() => _timer.Change(new Deadline(_at).Remaining(_clock), Timeout.InfiniteTimeSpan);
+    private void SetTimer()
+    {
+        TimeSpan delay = new Deadline(_at).Remaining(_clock);
+        _timer.Change(delay < s_maxTimerDelay ? delay : s_maxTimerDelay, Timeout.InfiniteTimeSpan);
+    }
 }
