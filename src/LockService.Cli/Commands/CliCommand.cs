@@ -12,8 +12,11 @@ internal sealed class CliCommand(string name, string description, params string[
     /// <summary>Long enough to outlast a restart of the service.</summary>
     private static readonly TimeSpan s_writeRetryTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Short, because a person is usually waiting for the output.</summary>
-    private static readonly TimeSpan s_readRetryTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>
+    /// Short, because a person is usually waiting for the output, but longer than the service's own deadline of 2.5 s. A ZooKeeper outage is
+    /// then reported as such, and not as an unreachable service.
+    /// </summary>
+    private static readonly TimeSpan s_readRetryTimeout = TimeSpan.FromSeconds(5);
 
     internal string[] Examples => examples;
 

@@ -25,7 +25,7 @@ public sealed class CommandLineTests(ServiceFixture service)
         (int exitCode, _, string errors) = await Lockctl.RunAsync(new Uri($"http://127.0.0.1:{FreePort.Next()}"), command);
 
         Assert.Equal(125, exitCode);
-        Assert.Matches("cannot be reached: Connection refused. Retrying for 2 s.\n.*LOCKSERVICE_URL", errors);
+        Assert.Matches("cannot be reached: Connection refused. Retrying for 5 s.\n.*LOCKSERVICE_URL", errors);
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class CommandLineTests(ServiceFixture service)
             "--every",
             "1h"
         );
-        // Read commands give up after 2 s, which a busy machine can exceed.
+        // Read commands give up after 5 s, which a busy machine can exceed.
         await Eventually.TrueAsync("it is listed", async () =>
             (await Lockctl.RunAsync(service.Address, "schedule", "list", "--prefix", "hourly")).Output == shown
         );
