@@ -4361,7 +4361,7 @@ paths:
       tags:
         - Configuration
       summary: List the versions of a configuration key
-      description: 'Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.'
+      description: 'Returns up to the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.'
       operationId: getConfigHistory
       parameters:
         - name: name
@@ -5274,7 +5274,7 @@ paths:
       tags:
         - Rate limits
       summary: Reset a rate limit
-      description: 'Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.'
+      description: 'Makes all tokens that were taken available again. Waiters get them first, in their original order. Returns 204 even if nothing was taken.'
       operationId: resetRateLimit
       parameters:
         - name: name
@@ -8263,7 +8263,7 @@ components:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LockMode'
-          description: '`exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive.'
+          description: '`exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive.'
         owner:
           maxLength: 200
           minLength: 1
@@ -8624,7 +8624,7 @@ components:
           items:
             description: The metadata of one version of a configuration key.
             $ref: '#/components/schemas/ConfigReply'
-          description: 'The versions, newest first. At least the last 20 are retained.'
+          description: 'The versions, newest first. Only the last 20 are retained.'
       description: The retained versions of a configuration key.
     ConfigItem:
       required:
@@ -8763,7 +8763,7 @@ components:
             code:
               const: conversion-conflict
               type: string
-      description: Another holder is upgrading the lock.
+      description: The lock cannot be converted.
     ConvertRequest:
       required:
         - leaseId
@@ -9339,7 +9339,7 @@ components:
           properties:
             missing:
               type: string
-              description: 'The missing permission in the syntax of the principals file, such as `use locks/report`.'
+              description: 'The missing permission in the syntax of the key file, such as `use locks/report`.'
             code:
               const: forbidden
               type: string
@@ -10009,7 +10009,7 @@ components:
           items:
             description: A holder of a lock.
             $ref: '#/components/schemas/HolderReply'
-          description: The holders; more than one only in shared mode.
+          description: The first 100 holders. There is more than one only in shared mode.
         queueLength:
           type: integer
           description: The total number of waiters.
@@ -10071,7 +10071,7 @@ components:
               items:
                 description: A holder of a lock.
                 $ref: '#/components/schemas/HolderReply'
-              description: 'The current holders. For a multi-lock request, the holders of all unavailable locks, each with the lock''s `name`.'
+              description: 'The current holders, at most 100 per lock. For a multi-lock request, the holders of all unavailable locks, each with the lock''s `name`.'
             queueLength:
               type: integer
               description: 'The number of waiters. For a multi-lock request, the total for all unavailable locks.'
@@ -10148,7 +10148,7 @@ components:
           items:
             description: A holder of a lock.
             $ref: '#/components/schemas/HolderReply'
-          description: The holders; more than one only in shared mode.
+          description: The first 100 holders. There is more than one only in shared mode.
         waiters:
           type: array
           items:
@@ -10182,7 +10182,7 @@ components:
           oneOf:
             - type: 'null'
             - $ref: '#/components/schemas/LockMode'
-          description: '`exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive.'
+          description: '`exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive.'
       additionalProperties: false
       description: One lock in a multi-lock request.
     MemberLeaseReply:
@@ -10524,7 +10524,7 @@ components:
               items:
                 description: A holder of permits.
                 $ref: '#/components/schemas/PermitHolderReply'
-              description: The current holders.
+              description: The first 100 holders.
             queueLength:
               type: integer
               description: The number of waiters.
@@ -11723,7 +11723,7 @@ components:
           description: The ID of the last enqueued message; null if there was none.
         skippedRuns:
           type: integer
-          description: How many runs enqueued no message. Runs that fell into a pause are not counted.
+          description: How many runs enqueued no message. Runs that were due while the schedule was paused are not counted.
           format: int64
         lastSkipped:
           description: The most recent skip. Omitted if no run was skipped.
@@ -11915,7 +11915,7 @@ components:
           type:
             - 'null'
             - string
-          description: 'A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). With six fields, the first is the second. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent.'
+          description: 'A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). An optional sixth field, written first, gives the seconds. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent.'
         timeZone:
           maxLength: 123
           minLength: 1
@@ -11937,7 +11937,7 @@ components:
           type:
             - 'null'
             - string
-          description: 'What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, `skip` none. Default: once.'
+          description: 'What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, and `skip` enqueues nothing. Default: once.'
       additionalProperties: false
       description: 'A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`.'
     SetSemaphoreRequest:
@@ -12071,7 +12071,7 @@ components:
           description: The name of the limit.
         allowed:
           type: boolean
-          description: Always true. A rejected take is a 429.
+          description: 'Always true in a successful response. A rejected take is a 429, in which this field is false.'
         remaining:
           type: integer
           description: The tokens that can now be taken without waiting.
@@ -12132,7 +12132,7 @@ components:
           type:
             - 'null'
             - integer
-          description: 'With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.'
+          description: 'With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.'
           format: int64
         waitMs:
           maximum: 600000
@@ -12823,7 +12823,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind:
-      description: 'lock-held: The lock is held; conversion-conflict: Another holder is upgrading the lock; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: 'lock-held: The lock is held; conversion-conflict: The lock cannot be converted; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12836,7 +12836,7 @@ components:
               - $ref: '#/components/schemas/LockHeldProblem'
               - allOf:
                   - $ref: '#/components/schemas/ConversionConflictProblem'
-                description: Another holder is upgrading the lock.
+                description: The lock cannot be converted.
               - allOf:
                   - $ref: '#/components/schemas/IdempotencyInProgressProblem'
                 description: A request with this idempotency key is in progress.
@@ -13459,7 +13459,7 @@ components:
         type: /problems/internal-error
         title: Internal server error
         status: 500
-        detail: An unexpected error occurred. Search the service's log for the traceId.
+        detail: An unexpected error occurred. Search the service's log for the value of the X-Request-Id response header.
         code: internal-error
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
     counter-out-of-range:
@@ -13483,10 +13483,10 @@ components:
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
     conversion-conflict:
-      summary: Another holder is upgrading the lock
+      summary: The lock cannot be converted
       value:
         type: /problems/conversion-conflict
-        title: Another holder is upgrading the lock
+        title: The lock cannot be converted
         status: 409
         detail: 'Another holder is already waiting to upgrade this lock, so a second upgrade would deadlock. You still hold the lock in shared mode. Release it and acquire it again.'
         code: conversion-conflict

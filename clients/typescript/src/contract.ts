@@ -1033,7 +1033,7 @@ export interface paths {
         };
         /**
          * List the versions of a configuration key
-         * @description Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
+         * @description Returns up to the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
          */
         get: operations["getConfigHistory"];
         put?: never;
@@ -1228,7 +1228,7 @@ export interface paths {
         post?: never;
         /**
          * Reset a rate limit
-         * @description Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.
+         * @description Makes all tokens that were taken available again. Waiters get them first, in their original order. Returns 204 even if nothing was taken.
          */
         delete: operations["resetRateLimit"];
         options?: never;
@@ -1947,7 +1947,7 @@ export interface components {
              * @description The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease expires or is force-released, because the job may not have finished. Default: 0.
              */
             minHoldMs?: null | number;
-            /** @description `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive. */
+            /** @description `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive. */
             mode?: null | components["schemas"]["LockMode"];
             /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
@@ -2145,7 +2145,7 @@ export interface components {
         };
         /** @description The retained versions of a configuration key. */
         ConfigHistoryReply: {
-            /** @description The versions, newest first. At least the last 20 are retained. */
+            /** @description The versions, newest first. Only the last 20 are retained. */
             items: components["schemas"]["ConfigReply"][];
         };
         /** @description A configuration key as it appears in lists and in the `set` and `resync` events. If values were requested, one of `value`, `text` and `base64` holds the value. */
@@ -2224,7 +2224,7 @@ export interface components {
             /** @description The comment that was sent with this version. Omitted if there was none. */
             comment?: string;
         };
-        /** @description Another holder is upgrading the lock. */
+        /** @description The lock cannot be converted. */
         ConversionConflictProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "conversion-conflict";
@@ -2508,7 +2508,7 @@ export interface components {
         };
         /** @description The client lacks a required permission. */
         ForbiddenProblem: components["schemas"]["Problem"] & {
-            /** @description The missing permission in the syntax of the principals file, such as `use locks/report`. */
+            /** @description The missing permission in the syntax of the key file, such as `use locks/report`. */
             missing?: string;
             /** @constant */
             code: "forbidden";
@@ -2935,7 +2935,7 @@ export interface components {
             held: boolean;
             /** @description The mode in which the lock is held, or null if it has no holder. */
             mode: null | components["schemas"]["LockMode"];
-            /** @description The holders; more than one only in shared mode. */
+            /** @description The first 100 holders. There is more than one only in shared mode. */
             holders: components["schemas"]["HolderReply"][];
             /**
              * Format: int32
@@ -2971,7 +2971,7 @@ export interface components {
         };
         /** @description The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry. */
         LockHeldProblem: components["schemas"]["Problem"] & {
-            /** @description The current holders. For a multi-lock request, the holders of all unavailable locks, each with the lock's `name`. */
+            /** @description The current holders, at most 100 per lock. For a multi-lock request, the holders of all unavailable locks, each with the lock's `name`. */
             holders?: components["schemas"]["HolderReply"][];
             /**
              * Format: int32
@@ -3007,7 +3007,7 @@ export interface components {
             held: boolean;
             /** @description The mode in which the lock is held, or null if it has no holder. */
             mode: null | components["schemas"]["LockMode"];
-            /** @description The holders; more than one only in shared mode. */
+            /** @description The first 100 holders. There is more than one only in shared mode. */
             holders: components["schemas"]["HolderReply"][];
             /** @description The first 100 waiters in the order in which they will be served. */
             waiters: components["schemas"]["WaiterReply"][];
@@ -3028,7 +3028,7 @@ export interface components {
         LockToAcquire: {
             /** @description The lock's name. */
             name: string;
-            /** @description `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive. */
+            /** @description `exclusive` allows one holder (a write lock). `shared` allows up to 5,000 shared holders and no exclusive holder (a read lock). Default: exclusive. */
             mode?: null | components["schemas"]["LockMode"];
         };
         /** @description The lease of a group member. */
@@ -3232,7 +3232,7 @@ export interface components {
              * @description The number of permits that are not held.
              */
             available?: number;
-            /** @description The current holders. */
+            /** @description The first 100 holders. */
             holders?: components["schemas"]["PermitHolderReply"][];
             /**
              * Format: int32
@@ -3932,7 +3932,7 @@ export interface components {
             lastMessageId: null | string;
             /**
              * Format: int64
-             * @description How many runs enqueued no message. Runs that fell into a pause are not counted.
+             * @description How many runs enqueued no message. Runs that were due while the schedule was paused are not counted.
              */
             skippedRuns: number;
             /** @description The most recent skip. Omitted if no run was skipped. */
@@ -4035,7 +4035,7 @@ export interface components {
             queue: string;
             /** @description The message that every run enqueues, with the same fields as in enqueue. Its body may have up to 16 KiB. */
             message: components["schemas"]["NewMessage"];
-            /** @description A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). With six fields, the first is the second. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent. */
+            /** @description A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). An optional sixth field, written first, gives the seconds. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent. */
             cron?: null | string;
             /** @description The IANA time zone of `cron`, such as `Europe/Berlin`. Case is ignored. Default: UTC. */
             timeZone?: null | string;
@@ -4044,7 +4044,7 @@ export interface components {
              * @description The interval between runs in milliseconds. The first run is one interval after the schedule is set.
              */
             everyMs?: null | number;
-            /** @description What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, `skip` none. Default: once. */
+            /** @description What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, and `skip` enqueues nothing. Default: once. */
             missed?: null | string;
         };
         /** @description The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources. */
@@ -4115,7 +4115,7 @@ export interface components {
         TakeRateLimitReply: {
             /** @description The name of the limit. */
             name: string;
-            /** @description Always true. A rejected take is a 429. */
+            /** @description Always true in a successful response. A rejected take is a 429, in which this field is false. */
             allowed: boolean;
             /**
              * Format: int64
@@ -4156,7 +4156,7 @@ export interface components {
             timeZone?: null | string;
             /**
              * Format: int64
-             * @description With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.
+             * @description With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
              */
             burst?: null | number;
             /**
@@ -4529,7 +4529,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description lock-held: The lock is held; conversion-conflict: Another holder is upgrading the lock; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /** @description lock-held: The lock is held; conversion-conflict: The lock cannot be converted; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */

@@ -8,8 +8,12 @@ namespace LockService.Api.Hosting;
 /// (ZOOKEEPER-4394, 4409, 4712 and 4925). It sends the <c>srvr</c> command, which is enabled by default. The check runs in the background
 /// and ignores servers that do not respond.
 /// </summary>
-internal sealed partial class OldZooKeeperWarning(IReadOnlyList<ServerName> servers, TlsOptions? tls, TimeProvider clock, ILogger<OldZooKeeperWarning> log)
-    : BackgroundService
+internal sealed partial class OldZooKeeperWarning(
+    IReadOnlyList<ServerName> servers,
+    TlsOptions? tls,
+    TimeProvider clock,
+    ILogger<OldZooKeeperWarning> log
+) : BackgroundService
 {
     internal static readonly Version Safe = new(3, 9, 4);
 

@@ -32,7 +32,10 @@ public sealed class AuditFileTests : IDisposable
     [Fact]
     public async Task Without_a_file_the_audit_log_stays_on_when_the_default_log_level_is_Warning()
     {
-        await using StandaloneService service = await StandaloneService.StartAsync(["Logging__LogLevel__Default=Warning"], ["LogFormat=json"]);
+        await using StandaloneService service = await StandaloneService.StartAsync(
+            ["Logging__LogLevel__Default=Warning"],
+            ["LogFormat=json"]
+        );
 
         (await service.Caller.PostAsync("/v1/locks/audited/acquire")).Expect(200);
 

@@ -26,7 +26,12 @@ public sealed class OldZooKeeperWarningTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
         var log = new RecordingLogger<OldZooKeeperWarning>();
-        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, tls: null, TimeProvider.System, log);
+        using var warning = new OldZooKeeperWarning(
+            ConnectString.Parse($"{server.LocalEndpoint}").Servers,
+            tls: null,
+            TimeProvider.System,
+            log
+        );
 
         await warning.StartAsync(CancellationToken.None);
         using (TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync()))

@@ -453,7 +453,10 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
                 return;
             }
 
-            Debug.Assert(lease.Phase is TrackingPhase.Reading or TrackingPhase.Expiring, "A lease can be rescheduled only while it is being read or expired.");
+            Debug.Assert(
+                lease.Phase is TrackingPhase.Reading or TrackingPhase.Expiring,
+                "A lease can be rescheduled only while it is being read or expired."
+            );
             due = Math.Max(due, DueAt(lease));
             lease.Expired = null;
             lease.Phase = TrackingPhase.Scheduled;

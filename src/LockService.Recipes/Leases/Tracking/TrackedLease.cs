@@ -1,4 +1,3 @@
-using LockService.Recipes.Leases.Model;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;

@@ -88,7 +88,9 @@ internal static class WaiterStateMachine
 
             (WaiterState.Parking or WaiterState.Leaving or WaiterState.GivingBack, WaiterEvent.Completed) => new(WaiterState.Done),
 
-            _ => throw new UnreachableException($"Internal error: a waiter in state {state} received the event {@event}. Please report this bug."),
+            _ => throw new UnreachableException(
+                $"Internal error: a waiter in state {state} received the event {@event}. Please report this bug."
+            ),
         };
 
     private static WaiterTransition Leave(WaiterResponse response, WaiterContext context) =>

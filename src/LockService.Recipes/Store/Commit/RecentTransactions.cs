@@ -78,5 +78,6 @@ internal sealed class RecentTransactions(Func<long> allowance)
     /// <summary>
     /// Whether a transaction has left the cache. Zxids are consecutive within an epoch, and restart when a new leader is elected.
     /// </summary>
-    private static bool IsEvicted(long zxid, long last) => (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= CommitLogCount;
+    private static bool IsEvicted(long zxid, long last) =>
+        (zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue) >= CommitLogCount;
 }
