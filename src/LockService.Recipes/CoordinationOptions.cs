@@ -102,6 +102,15 @@ public sealed record CoordinationOptions
     /// <summary>Opens sessions that have neither sockets nor threads, for simulations. Default: none.</summary>
     internal Func<ZooKeeperOptions, ZooKeeperClient>? OpenSession { get; init; }
 
+    /// <summary>
+    /// The most children of a directory that is listed on the shared session. With names of 200 bytes, the reply has just under 1 MiB. Tests
+    /// lower it.
+    /// </summary>
+    internal int MaxSmallDirectory { get; init; } = 5_000;
+
+    /// <summary>How many resources of one kind a sweep scans on average, at most. Tests lower it.</summary>
+    internal int ScannedPerSweep { get; init; } = 100_000;
+
     /// <summary>How many batches a commit pipeline writes to one sequence znode before it replaces the znode.</summary>
     internal int SequenceZnodeVersions { get; init; } = Store.Commit.SequenceZnode.MaxVersion;
 

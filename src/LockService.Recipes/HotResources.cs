@@ -15,6 +15,9 @@ public sealed class HotResources
     /// <summary>The period that the ranking covers. It advances in steps of one minute.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(HotMinutes.Count);
 
+    /// <summary>How many of the leases that are still held count towards hold times. The console polls the ranking, so it must be cheap.</summary>
+    private const int MaxPresent = 10_000;
+
     private readonly LeaseObserver _observer;
     private readonly LeaseMetrics _metrics;
     private readonly InstanceLifetime _lifetime;
@@ -49,7 +52,7 @@ public sealed class HotResources
     /// <summary>Adds the leases that this instance has granted and that are still held.</summary>
     private void AddPresent(Dictionary<string, HotUsage> sums)
     {
-        foreach ((string path, object? content, TimeSpan age) in _observer.Present())
+        foreach ((string path, object? content, TimeSpan age) in _observer.Present(MaxPresent))
         {
             if (content is HeldLease held && held.Record.Instance == _lifetime.Id)
             {

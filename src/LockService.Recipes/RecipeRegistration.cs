@@ -119,6 +119,7 @@ public static class RecipeRegistration
         services.AddSingleton<RetryPipelines>();
         services.AddSingleton<StoreReader>();
         services.AddSingleton(provider => new BatchedReads(StoreLimits.BodiesAtOnce(provider.GetRequiredService<CoordinationOptions>())));
+        services.AddSingleton<DirectoryIndexes>();
         services.AddSingleton<UnreadableLog>();
         services.AddSingleton<StoreQuotas>();
         services.AddSingleton(provider =>
@@ -172,6 +173,7 @@ public static class RecipeRegistration
         services.AddSingleton<NativeLocks>();
         services.AddSingleton<LocalWaiters>();
         services.AddSingleton<RemoteGrantWatcher>();
+        services.AddSingleton<ContendedLocks>();
         services.AddSingleton<DeadlockDetector>();
         services.AddSingleton<DrainDeadline>();
         services.AddSingleton<LeaseCommandsFactory>();

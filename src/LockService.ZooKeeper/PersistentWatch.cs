@@ -66,6 +66,12 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
         _events.Reader.ReadAllAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
 
     /// <summary>
+    /// Takes the next event if one is buffered. When a request of the same client completes, the events of all changes that the server had
+    /// applied before that request are already buffered.
+    /// </summary>
+    public bool TryRead(out WatchEvent change) => _events.Reader.TryRead(out change);
+
+    /// <summary>
     /// Ends the stream, and removes the watch from the server unless another watch of this client shares the registration. The stream ends
     /// even if the request fails or is cancelled; the server then keeps sending events, which the client ignores, until the connection
     /// closes.

@@ -66,6 +66,7 @@ public sealed class GroupRecipe
     private readonly OverdueLeases _overdue;
     private readonly StoreReader _store;
     private readonly BatchedReads _reads;
+    private readonly DirectoryIndexes _indexes;
     private readonly CommitPipelines _pipelines;
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _clock;
@@ -82,6 +83,7 @@ public sealed class GroupRecipe
         OverdueLeases overdue,
         StoreReader store,
         BatchedReads reads,
+        DirectoryIndexes indexes,
         CommitPipelines pipelines,
         CoordinationOptions options,
         TimeProvider clock,
@@ -96,6 +98,7 @@ public sealed class GroupRecipe
         _overdue = overdue;
         _store = store;
         _reads = reads;
+        _indexes = indexes;
         _pipelines = pipelines;
         _options = options;
         _clock = clock;
@@ -268,7 +271,7 @@ public sealed class GroupRecipe
         return _store.ReadAsync(
             (client, token) =>
                 page.ReadAsync(
-                    _reads,
+                    _indexes,
                     client,
                     LeaseResource.Parent(_options.Root, LeaseKind.Group),
                     names => ReadNonEmptyAsync(client, names, token),
@@ -307,7 +310,7 @@ public sealed class GroupRecipe
 
     private async IAsyncEnumerable<GroupState> ReadNonEmptyAsync(
         ZooKeeperClient client,
-        string[] names,
+        IEnumerable<string> names,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {

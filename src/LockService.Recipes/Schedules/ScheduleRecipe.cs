@@ -344,7 +344,7 @@ public sealed class ScheduleRecipe
     {
         DocumentNode<ScheduleCounts?> stored = await _counts.GetAsync(ScheduleCounts.Name, cancellationToken);
         List<string?> accounts = await _documents
-            .ReadAllAsync(names => names, (_, _) => { }, cancellationToken)
+            .ReadAllAsync(await _documents.ReadNamesAsync(cancellationToken), (_, _) => { }, cancellationToken)
             .SelectMany(batch => batch.Select(item => item.Document.Content!.Account))
             .ToListAsync(cancellationToken);
         var actual = ScheduleCounts.Of(accounts);

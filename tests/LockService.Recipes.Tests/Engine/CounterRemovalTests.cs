@@ -231,6 +231,24 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         Assert.NotNull(await instance.Direct.ExistsAsync("/lockservice/counters/kazoo"));
     }
 
+    [Fact]
+    public async Task Large_directory_is_scanned_less_often_and_its_tombstones_are_still_deleted()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        var clock = new MovableClock();
+        var sweeper = new Tombstones("/lockservice/counters", instance.Store, instance.Options with { ScannedPerSweep = 1 }, clock);
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(i => instance.Counters.SetAsync($"live-{i}", 1, StateCondition.None, s_never)));
+        await SetAsync(instance, 1);
+        await sweeper.SweepAsync(s_never);
+        await RemoveAsync(instance);
+
+        await SweepForAsync(sweeper, clock, TimeSpan.FromMinutes(9));
+        Assert.NotNull(await instance.Direct.ExistsAsync(Path));
+
+        await SweepForAsync(sweeper, clock, Tombstones.Kept);
+        Assert.Null(await instance.Direct.ExistsAsync(Path));
+    }
+
     private static Task<CounterState?> SetAsync(TestInstance instance, long value, StateCondition? condition = null) =>
         instance.Counters.SetAsync("c", value, condition ?? StateCondition.None, s_never);
 

@@ -3,6 +3,7 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
@@ -167,6 +168,55 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             }
 
             await site.Observer.QueueIsAsync("report", 1);
+        });
+
+    [Fact]
+    public async Task Large_directory_is_not_listed_in_every_sweep_unless_another_instance_has_committed()
+    {
+        var sweep = ActivatorUtilities.CreateInstance<LeaseSweep>(
+            _here.Get<IServiceProvider>(),
+            _here.Options with
+            {
+                ScannedPerSweep = 1,
+            },
+            LeaseKind.Lock
+        );
+        await Task.WhenAll(
+            Enumerable.Range(0, 5).Select(i => Instances.GrantedAsync(_here.Locks.AcquireAsync($"mine-{i}", s_long, default)))
+        );
+        await sweep.RunAsync(default);
+        int before = _here.Proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead);
+
+        await sweep.RunAsync(default);
+        Assert.Equal(before, _here.Proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+
+        await using TestInstance there = await ThereAsync();
+        await Instances.GrantedAsync(there.Locks.AcquireAsync("theirs", s_long, default));
+        await sweep.RunAsync(default);
+        Assert.Equal(6, _here.Leases.Count);
+    }
+
+    [Fact]
+    public Task Large_table_caches_only_short_leases_and_long_ones_can_still_be_renewed_and_released() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination here = site.StartWithoutUpkeep();
+            var table = here.Get<LeaseObserver>();
+            for (int i = 0; i < LeaseTable.MaxFullyCached; i++)
+            {
+                table.Observe($"/lockservice/locks/other/{i}", 0, s_long.Ttl, here.Get<IExpiryHandler>());
+            }
+
+            LockGrant brief = await Instances.GrantedAsync(here.Locks.AcquireAsync("brief", s_short, default));
+            LockGrant lasting = await Instances.GrantedAsync(here.Locks.AcquireAsync("lasting", s_long, default));
+
+            Assert.NotNull(ContentOf(brief));
+            Assert.Null(ContentOf(lasting));
+            Assert.NotNull(await here.Locks.RenewAsync("lasting", lasting.LeaseId, s_long.Ttl, default));
+            await here.Locks.ReleaseAsync("lasting", lasting.LeaseId);
+            await site.Observer.QueueIsAsync("lasting", 0);
+
+            object? ContentOf(LockGrant grant) => table.Known(Lease.Parse("/lockservice", grant.LeaseId)!.Path)!.Value.Content;
         });
 
     private Task<TestInstance> ThereAsync() => TestInstance.StartAsync(zooKeeper, _here.Chroot);

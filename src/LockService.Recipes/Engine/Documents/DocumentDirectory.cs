@@ -8,6 +8,7 @@ using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
 using LockService.Recipes.Store.Instances;
 using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Engine.Documents;
@@ -40,6 +41,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     IdempotentRequests idempotency,
     StoreReader store,
     BatchedReads reads,
+    DirectoryIndexes indexes,
     CommitPipelines pipelines,
     InstanceCount instances,
     UnreadableLog unreadable,
@@ -82,6 +84,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
 
     private readonly ConcurrentDictionary<string, DocumentWriter<T, TOutcome>> _writers = new();
     private readonly OptimisticCreate? _optimisticCreate = kind.Dependents is null ? null : new(clock);
+    private readonly SweepPace _obsoletePace = new(options);
     private int _waiting;
     private long _writersCreated;
 
@@ -257,7 +260,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         store.ReadAsync(
             (client, token) =>
                 page.ReadAsync(
-                    reads,
+                    indexes,
                     client,
                     _path,
                     names =>
@@ -272,8 +275,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         );
 
     /// <summary>
-    /// Reads a page of documents as a consistent snapshot. One request reads both the znodes and the names, and is repeated if the names
-    /// have changed.
+    /// Reads a page of documents as a consistent snapshot. One request reads the znodes, and is repeated if the names have changed by
+    /// then.
     /// </summary>
     /// <param name="page">The page.</param>
     /// <param name="withRemoved">Whether to include tombstones, which have no content.</param>
@@ -287,17 +290,32 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         store.ReadAsync(
             async (client, token) =>
             {
-                string[] names = page.NamesOf(await reads.GetNamesAsync(client, _path, token));
+                DirectoryIndex? index = await indexes.FindAsync(client, _path, token);
+                IEnumerable<string> names = index is null
+                    ? page.NamesOf(await reads.GetNamesAsync(client, _path, token))
+                    : page.NamesIn(index.Names);
                 int room = page.ReadAtOnce;
                 for (int attempt = 0; attempt < MaxListAttempts; attempt++)
                 {
                     string[] expected = [.. names.Take(room)];
-                    ReadBatchResult read = await client.ReadAsync(BatchOf(expected).GetChildren(_path), token);
-                    names = page.NamesOf(read.Children(expected.Length) ?? []);
+                    ReadBatchResult read;
+                    if (index is null)
+                    {
+                        read = await client.ReadAsync(BatchOf(expected).GetChildren(_path), token);
+                        names = page.NamesOf(read.Children(expected.Length) ?? []);
+                    }
+                    else
+                    {
+                        // The names are read before and after the znodes. A document cannot come and go unnoticed in between, because its
+                        // tombstone outlasts the request.
+                        read = await client.ReadAsync(BatchOf(expected), token);
+                        names = await indexes.ReadNamesAsync(client, _path, page, token);
+                    }
+
                     if (names.Take(room).SequenceEqual(expected))
                     {
                         List<(string Name, DocumentNode<T> Document)> found = [.. Found(expected, read, withRemoved, page)];
-                        if (found.Count >= page.ReadAtOnce || expected.Length == names.Length)
+                        if (found.Count >= page.ReadAtOnce || !names.Skip(room).Any())
                         {
                             return page.Cut(found, item => item.Name);
                         }
@@ -312,21 +330,21 @@ internal sealed class DocumentDirectory<T, TOutcome>(
             cancellationToken
         );
 
-    /// <summary>Reads the selected documents in batches, sorted by name.</summary>
-    /// <param name="choose">Selects the names to read.</param>
+    /// <summary>Lists the names of all documents, including tombstones, in no particular order.</summary>
+    internal async Task<IReadOnlyList<string>> ReadNamesAsync(CancellationToken cancellationToken) =>
+        [.. (await store.GetNamesAsync(_path, cancellationToken)).Select(ResourceName.OfNode)];
+
+    /// <summary>Reads documents in batches, sorted by name.</summary>
+    /// <param name="names">The documents to read.</param>
     /// <param name="refused">Called for each document that ZooKeeper does not allow this instance to read.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     internal async IAsyncEnumerable<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAllAsync(
-        Func<IReadOnlyList<string>, IEnumerable<string>> choose,
+        IEnumerable<string> names,
         Action<string, ErrorCode> refused,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        foreach (
-            string[] some in choose([.. (await store.GetNamesAsync(_path, cancellationToken)).Select(ResourceName.OfNode)])
-                .Order(StringComparer.Ordinal)
-                .Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce))
-        )
+        foreach (string[] some in names.Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
         {
             ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(BatchOf(some), token), cancellationToken);
             foreach ((int index, string name) in some.Index().Where(one => read.Error(one.Index) is not (ErrorCode.Ok or ErrorCode.NoNode)))
@@ -391,12 +409,13 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     /// </summary>
     internal async Task RemoveObsoleteAsync(CancellationToken cancellationToken)
     {
-        if (kind.IsObsolete is not { } isOver || !sharedClock.IsKnown)
+        if (kind.IsObsolete is not { } isOver || !sharedClock.IsKnown || !_obsoletePace.IsScanDue())
         {
             return;
         }
 
-        foreach (string[] names in (await store.GetNamesAsync(_path, cancellationToken)).Select(ResourceName.OfNode).Chunk(RemovedAtOnce))
+        int live = 0;
+        foreach (string[] names in (await ReadNamesAsync(cancellationToken)).Chunk(RemovedAtOnce))
         {
             var over = new List<(string Name, int Version)>();
             foreach (string[] some in names.Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
@@ -411,8 +430,11 @@ internal sealed class DocumentDirectory<T, TOutcome>(
                 );
             }
 
+            live += names.Length - over.Count;
             await RemoveAsync(over, cancellationToken);
         }
+
+        _obsoletePace.OnScanned(live);
     }
 
     private async Task RemoveAsync(List<(string Name, int Version)> over, CancellationToken cancellationToken)

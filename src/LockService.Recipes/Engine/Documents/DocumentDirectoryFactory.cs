@@ -10,6 +10,7 @@ internal sealed class DocumentDirectoryFactory(
     IdempotentRequests idempotency,
     StoreReader store,
     BatchedReads reads,
+    DirectoryIndexes indexes,
     CommitPipelines pipelines,
     InstanceCount instances,
     UnreadableLog unreadable,
@@ -22,5 +23,5 @@ internal sealed class DocumentDirectoryFactory(
     /// Call this once per kind. A second directory would have its own writers, which would conflict with those of the first.
     /// </summary>
     internal DocumentDirectory<T, TOutcome> Create<T, TOutcome>(DocumentKind<T, TOutcome> kind) =>
-        new(kind, idempotency, store, reads, pipelines, instances, unreadable, sharedClock, options, clock);
+        new(kind, idempotency, store, reads, indexes, pipelines, instances, unreadable, sharedClock, options, clock);
 }

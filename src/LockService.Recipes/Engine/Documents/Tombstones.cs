@@ -1,4 +1,5 @@
 using LockService.Recipes.Store.Reads;
+using LockService.Recipes.Store.Sweeping;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Engine.Documents;
@@ -19,6 +20,7 @@ internal sealed class Tombstones(string directory, StoreReader store, Coordinati
 
     private const int DeletesAtOnce = 200;
 
+    private readonly SweepPace _pace = new(options);
     private Dictionary<string, Sighting> _seen = [];
     private long _sweptAt;
 
@@ -39,7 +41,11 @@ internal sealed class Tombstones(string directory, StoreReader store, Coordinati
         Dictionary<string, Sighting> before = isLong ? [] : _seen;
         Dictionary<string, Sighting> seen = [];
         List<(string Name, int Version)> due = [];
-        foreach (string[] names in (await store.GetNamesAsync(directory, cancellationToken)).Chunk(Math.Min(BatchSize, ReadAtOnce)))
+
+        // Between the scans of a large directory, only the known tombstones are read.
+        bool isScan = _pace.IsScanDue();
+        IReadOnlyCollection<string> candidates = isScan ? await store.GetNamesAsync(directory, cancellationToken) : _seen.Keys;
+        foreach (string[] names in candidates.Chunk(Math.Min(BatchSize, ReadAtOnce)))
         {
             foreach ((string name, Stat stat) in await FindAsync(names, cancellationToken))
             {
@@ -59,6 +65,11 @@ internal sealed class Tombstones(string directory, StoreReader store, Coordinati
         foreach ((string Name, int Version)[] some in due.Chunk(DeletesAtOnce))
         {
             await Task.WhenAll(some.Select(node => DeleteAsync(node.Name, node.Version, cancellationToken)));
+        }
+
+        if (isScan)
+        {
+            _pace.OnScanned(candidates.Count - seen.Count - due.Count);
         }
 
         (_seen, _sweptAt) = (seen, clock.GetTimestamp());

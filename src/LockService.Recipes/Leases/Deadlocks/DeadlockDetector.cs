@@ -11,7 +11,7 @@ namespace LockService.Recipes.Leases.Deadlocks;
 /// reported only if a second read still finds all its waiters and holders. Lease names are never reused, so each of them was present during
 /// the whole time between the two reads. The class is thread-safe.
 /// </remarks>
-internal sealed class DeadlockDetector(LeaseStore leaseStore, TimeProvider clock)
+internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks contended, TimeProvider clock)
 {
     /// <summary>The graph is truncated after this many edges.</summary>
     private const int MaxWaits = 10_000;
@@ -111,9 +111,10 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, TimeProvider clock
     )
     {
         var edges = new List<WaitEdge>();
+        IReadOnlyList<string> names = await contended.FindAsync(cancellationToken);
         await foreach (
             IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in Locks.ReadAllAsync(
-                names => names.Where(name => ResourceName.IsValid(name) && isWanted(name)),
+                names.Where(name => ResourceName.IsValid(name) && isWanted(name)),
                 (_, _) => { },
                 cancellationToken
             )

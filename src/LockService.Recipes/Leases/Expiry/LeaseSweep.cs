@@ -18,7 +18,8 @@ namespace LockService.Recipes.Leases.Expiry;
 /// <remarks>
 /// After a full sweep this instance tracks every lease, and its own writes keep that true. While no other instance commits or disappears, a
 /// partial sweep of the resources without a tracked lease is enough. Otherwise a full sweep is needed, because a tracked lease may have
-/// been replaced through an instance that has since died.
+/// been replaced through an instance that has since died. Partial sweeps are only a safety net, so those of a large directory are spaced out
+/// (<see cref="SweepPace"/>).
 /// </remarks>
 internal sealed class LeaseSweep(
     LeaseStore leaseStore,
@@ -39,6 +40,7 @@ internal sealed class LeaseSweep(
     private const int GroupsAtOnce = 256;
 
     private readonly string _parent = LeaseResource.Parent(options.Root, kind);
+    private readonly SweepPace _pace = new(options);
 
     /// <summary>The commit state of the other instances before the last sweep; null if that sweep did not complete.</summary>
     private PeerCommitState? _swept;
@@ -61,22 +63,30 @@ internal sealed class LeaseSweep(
         int instances = instanceCount.Others;
         _partial = others == before && instances == _instances ? (_partial + 1) % MostPartial : 0;
         _instances = instances;
-        await (kind == LeaseKind.Group ? SweepGroupsAsync(cancellationToken) : SweepQueuesAsync(refusals, cancellationToken));
+        if (_partial == 0 || _pace.IsScanDue())
+        {
+            IReadOnlyList<string> nodes = await store.GetNamesAsync(_parent, cancellationToken);
+            IEnumerable<string> chosen = _partial == 0 ? nodes : observer.WithoutTrackedLeases(_parent, nodes);
+            await (
+                kind == LeaseKind.Group
+                    ? SweepGroupsAsync(chosen, cancellationToken)
+                    : SweepQueuesAsync(chosen, refusals, cancellationToken)
+            );
+            _pace.OnScanned(nodes.Count);
+        }
+
         _swept = refusals.Count == 0 ? others : null;
         return refusals;
     }
 
-    private IEnumerable<string> Choose(IReadOnlyList<string> names) =>
-        _partial > 0 ? observer.WithoutTrackedLeases(_parent, names.Select(ResourceName.ToNode)).Select(ResourceName.OfNode) : names;
-
-    private async Task SweepQueuesAsync(SweepErrors refusals, CancellationToken cancellationToken)
+    private async Task SweepQueuesAsync(IEnumerable<string> nodes, SweepErrors refusals, CancellationToken cancellationToken)
     {
         IReadOnlySet<string>? places = null;
         await foreach (
             IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in leaseStore
                 .Of(kind)
                 .Queues.ReadAllAsync(
-                    Choose,
+                    nodes.Select(ResourceName.OfNode),
                     (name, error) => refusals.Add($"the {kind.Name} '{name}'", $"ZooKeeper rejected the read: {error}."),
                     cancellationToken
                 )
@@ -105,11 +115,9 @@ internal sealed class LeaseSweep(
         }
     }
 
-    private async Task SweepGroupsAsync(CancellationToken cancellationToken)
+    private async Task SweepGroupsAsync(IEnumerable<string> nodes, CancellationToken cancellationToken)
     {
-        foreach (
-            string[] some in Choose(await store.GetNamesAsync(_parent, cancellationToken)).Select(ResourceName.ToNode).Chunk(GroupsAtOnce)
-        )
+        foreach (string[] some in nodes.Chunk(GroupsAtOnce))
         {
             ReadBatchResult listed = await store.ReadAsync(
                 (client, token) =>

@@ -30,6 +30,9 @@ internal sealed class LeaseRefresh : IAsyncDisposable
     private PeerCommitState _state;
     private long _quietSince;
 
+    /// <summary>All leases that were last seen before this time have been read since.</summary>
+    private long _refreshedUntil;
+
     public LeaseRefresh(
         LeaseObserver observer,
         StoreReader store,
@@ -61,7 +64,13 @@ internal sealed class LeaseRefresh : IAsyncDisposable
             (_state, _quietSince) = (state, _clock.GetTimestamp());
         }
 
-        foreach (TrackedLease[] leases in _observer.Unseen(unseen).Where(lease => lease.SeenAt < _quietSince).Chunk(ReadAtOnce))
+        long until = Math.Min(_quietSince, _clock.GetTimestamp() - (long)(unseen.TotalSeconds * _clock.TimestampFrequency));
+        if (until <= _refreshedUntil)
+        {
+            return;
+        }
+
+        foreach (TrackedLease[] leases in _observer.LastSeenBefore(until).Chunk(ReadAtOnce))
         {
             var batch = new ReadBatch();
             Array.ForEach(leases, lease => batch.GetData(lease.Path));
@@ -75,5 +84,7 @@ internal sealed class LeaseRefresh : IAsyncDisposable
                 }
             }
         }
+
+        _refreshedUntil = until;
     }
 }

@@ -38,8 +38,16 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
         (one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))
     );
 
-    /// <summary>The rows of one schedule that <see cref="TakeDue(long, int)"/> visits, which bounds how long it holds the lock.</summary>
+    /// <summary>The rows that are visited at a time, which bounds how long the lock is held.</summary>
     private const int MaxVisited = 10_000;
+
+    /// <summary>
+    /// The cached content is more than a third of a row's memory, and saves one read per renewal. In a table with more rows than this, it is
+    /// therefore kept only for leases that are renewed often: those with a TTL of at most <see cref="s_maxCachedTtl"/>.
+    /// </summary>
+    internal const int MaxFullyCached = 10_000;
+
+    private static readonly TimeSpan s_maxCachedTtl = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TrackedLease> _byPath = [];
@@ -124,7 +132,7 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
             ResolveOpensAt(lease);
             lease.SeenAt = now;
             lease.GrantedAt = Math.Min(lease.GrantedAt, now - Ticks(age));
-            if (sharedBy is not null && lease.SharedBy.Count == 0)
+            if (sharedBy is { Count: > 0 } && lease.SharedBy.Count == 0)
             {
                 lease.SharedBy = sharedBy;
                 foreach (string secondary in sharedBy)
@@ -267,9 +275,14 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
         }
     }
 
-    /// <summary>A snapshot of all tracked leases, with their cached content and their <see cref="Age"/>.</summary>
-    internal IEnumerable<(string Path, object? Content, TimeSpan Age)> Present() =>
-        Snapshot().Select(lease => (lease.Path, lease.Content, clock.GetElapsedTime(lease.GrantedAt)));
+    /// <summary>Returns up to <paramref name="maxCount"/> tracked leases, with their cached content and their <see cref="Age"/>.</summary>
+    internal (string Path, object? Content, TimeSpan Age)[] Present(int maxCount)
+    {
+        lock (_gate)
+        {
+            return [.. _byPath.Values.Take(maxCount).Select(lease => (lease.Path, lease.Content, clock.GetElapsedTime(lease.GrantedAt)))];
+        }
+    }
 
     /// <summary>Returns the remaining times of lock delays, and of leases whose holders seem to have stopped renewing, longest first.</summary>
     /// <param name="handler">Selects the type of lease.</param>
@@ -277,22 +290,31 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
     /// <param name="maxCount">The maximum number of results.</param>
     internal SavedLeaseTime[] Unrenewed(IExpiryHandler handler, double elapsedFraction, int maxCount)
     {
-        List<SavedLeaseTime> noted = [];
-        lock (_gate)
+        PriorityQueue<SavedLeaseTime, long> longest = new();
+        foreach (TrackedLease[] leases in Snapshot().Chunk(MaxVisited))
         {
-            // Under the lock: a renewal's version paired with the remaining time from before the renewal would end the lease early.
-            foreach (TrackedLease lease in _byPath.Values)
+            lock (_gate)
             {
-                TimeSpan left = LeftOf(lease);
-                bool isUnrenewed = lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - elapsedFraction);
-                if (lease.Handler == handler && left > TimeSpan.Zero && isUnrenewed)
+                // Under the lock: a renewal's version paired with the remaining time from before the renewal would end the lease early.
+                foreach (TrackedLease lease in leases.Where(lease => lease.Handler == handler && lease.Phase != TrackingPhase.Forgotten))
                 {
-                    noted.Add(new SavedLeaseTime(lease.Path, lease.Version, (long)Math.Ceiling(left.TotalMilliseconds)));
+                    TimeSpan left = LeftOf(lease);
+                    bool isUnrenewed = lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - elapsedFraction);
+                    if (left > TimeSpan.Zero && isUnrenewed)
+                    {
+                        long leftMs = (long)Math.Ceiling(left.TotalMilliseconds);
+                        longest.Enqueue(new SavedLeaseTime(lease.Path, lease.Version, leftMs), leftMs);
+                    }
+
+                    if (longest.Count > maxCount)
+                    {
+                        longest.Dequeue();
+                    }
                 }
             }
         }
 
-        return [.. noted.OrderByDescending(one => one.LeftMs).Take(maxCount)];
+        return [.. longest.UnorderedItems.Select(item => item.Element).OrderByDescending(one => one.LeftMs)];
     }
 
     /// <summary>Adopts the shorter remaining time that another instance has saved for the same version of a lease.</summary>
@@ -322,12 +344,8 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
         WakeAt(due);
     }
 
-    /// <summary>Returns the leases whose znodes this instance has not read or written for the given time.</summary>
-    internal TrackedLease[] Unseen(TimeSpan time)
-    {
-        long since = clock.GetTimestamp() - Ticks(time);
-        return Array.FindAll(Snapshot(), lease => lease.SeenAt < since);
-    }
+    /// <summary>Returns the leases whose znodes this instance has not read or written since the given timestamp.</summary>
+    internal TrackedLease[] LastSeenBefore(long time) => Array.FindAll(Snapshot(), lease => lease.SeenAt < time);
 
     /// <summary>Filters the children of <paramref name="parent"/> to the resources that have no tracked lease.</summary>
     internal IReadOnlyCollection<string> WithoutTrackedLeases(string parent, IEnumerable<string> names)
@@ -508,7 +526,7 @@ internal abstract class LeaseTable(SessionKeeper sessions, SharedClock shared, I
         lease.Version = version;
         lease.Since = now;
         lease.Ttl = ttl;
-        lease.Content = content;
+        lease.Content = _byPath.Count <= MaxFullyCached || ttl <= s_maxCachedTtl ? content : null;
         lease.Left = null;
         lease.RemindedAt = null;
         lease.RemindAt = null;

@@ -14,6 +14,7 @@ internal sealed class QueueListing(
     TtlTimers ttls,
     StoreReader store,
     BatchedReads reads,
+    DirectoryIndexes indexes,
     UnreadableLog unreadable,
     SharedClock sharedClock,
     CoordinationOptions options
@@ -29,7 +30,7 @@ internal sealed class QueueListing(
         store.ReadAsync(
             (client, token) =>
                 page.ReadAsync(
-                    reads,
+                    indexes,
                     client,
                     QueueTree.Pointers(options.Root),
                     names =>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Reads;
@@ -29,31 +30,30 @@ internal sealed class ListPage
     /// <summary>The number of items to read. One more than the page size shows whether there is a next page.</summary>
     internal int ReadAtOnce => _limit + 1;
 
-    /// <summary>Lists a directory after a sync, and loads items in name order until the page is full.</summary>
-    internal Task<Page<T>> ReadAsync<T>(
-        BatchedReads reads,
+    /// <summary>Reads a directory's names after a sync, and loads items in name order until the page is full.</summary>
+    internal async Task<Page<T>> ReadAsync<T>(
+        DirectoryIndexes indexes,
         ZooKeeperClient client,
         string directory,
-        Func<string[], IAsyncEnumerable<T>> find,
-        Func<T, string> nameOf,
-        CancellationToken cancellationToken
-    ) => ReadAsync(reads, client, [directory], find, nameOf, cancellationToken);
-
-    /// <summary>Reads a page from the union of the names in several directories.</summary>
-    internal async Task<Page<T>> ReadAsync<T>(
-        BatchedReads reads,
-        ZooKeeperClient client,
-        string[] directories,
-        Func<string[], IAsyncEnumerable<T>> find,
+        Func<IEnumerable<string>, IAsyncEnumerable<T>> find,
         Func<T, string> nameOf,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<string>[] listed = await Task.WhenAll(
-            directories.Select(directory => reads.GetNamesAsync(client, directory, cancellationToken))
-        );
-        string[] names = NamesOf(listed.SelectMany(some => some).Distinct());
+        IEnumerable<string> names = await indexes.ReadNamesAsync(client, directory, this, cancellationToken);
         return Cut(await find(names).Take(ReadAtOnce).ToListAsync(cancellationToken), nameOf);
+    }
+
+    /// <summary>Returns in order the names that match the prefix and follow the cursor. It visits only the names that are enumerated.</summary>
+    internal IEnumerable<string> NamesIn(ImmutableSortedSet<string> sorted)
+    {
+        int found = sorted.IndexOf(ResourceName.Order.Compare(_after, _prefix) > 0 ? _after : _prefix);
+        int first = found < 0 ? ~found : found;
+        return Enumerable
+            .Range(first, sorted.Count - first)
+            .Select(index => sorted[index])
+            .TakeWhile(name => name.StartsWith(_prefix, StringComparison.Ordinal))
+            .Where(IsWanted);
     }
 
     /// <summary>

@@ -24,14 +24,40 @@ internal sealed class StoreReader(SessionKeeper sessions, RetryPipelines retries
     internal static Task<Stat?> GetLatestStatAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
         ReadBehindSyncAsync(client, path, static (client, path, token) => client.ExistsAsync(path, token), cancellationToken);
 
-    /// <summary>Reads the names of a znode's children; empty if the znode does not exist.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>
-    internal async Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellationToken) =>
+    /// <summary>Runs a batch of reads after a sync.</summary>
+    internal static Task<ReadBatchResult> ReadLatestAsync(ZooKeeperClient client, ReadBatch batch, CancellationToken cancellationToken) =>
+        ReadBehindSyncAsync(client, "/", (client, _, token) => client.ReadAsync(batch, token), cancellationToken);
+
+    /// <summary>Reads the names of a znode's children on the given session; empty if the znode does not exist.</summary>
+    internal static async Task<IReadOnlyList<string>> ListAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken) =>
         // Use a batch, because ZooKeeper keeps the responses to plain getChildren requests in a cache regardless of their size.
-        await ReadAsync(
-            async (client, token) => (await client.ReadAsync(new ReadBatch().GetChildren(path), token)).Children(0),
+        (await client.ReadAsync(new ReadBatch().GetChildren(path), cancellationToken)).Children(0) ?? [];
+
+    /// <summary>
+    /// Reads the names of a znode's children; empty if the znode does not exist. A large directory is listed on a separate session and with a
+    /// longer deadline, because a sweep whose listing always timed out would never finish.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>
+    internal async Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellationToken)
+    {
+        Stat? directory = await ReadAsync((client, token) => client.ExistsAsync(path, token), cancellationToken);
+        if (directory is null || directory.Value.ChildCount <= options.MaxSmallDirectory)
+        {
+            return await ReadAsync((client, token) => ListAsync(client, path, token), cancellationToken);
+        }
+
+        return await ReadAsync(
+            async (_, token) =>
+            {
+                await using ZooKeeperClient separate = sessions.OpenForLargeReplies();
+
+                // The new session's server may lag behind the server of the shared session.
+                return await ReadBehindSyncAsync(separate, path, ListAsync, token);
+            },
+            Deadline.After(SessionKeeper.LargeReplyTimeout, clock),
             cancellationToken
-        ) ?? [];
+        );
+    }
 
     /// <summary>Runs a read on the current session, and retries transient failures until a deadline that starts now.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond before the deadline, or rejected the request.</exception>

@@ -13,6 +13,9 @@ namespace LockService.Recipes.Store.Sessions;
 /// </remarks>
 internal sealed partial class SessionKeeper : IAsyncDisposable
 {
+    /// <summary>How long a reply may take on a session from <see cref="OpenForLargeReplies"/>.</summary>
+    internal static readonly TimeSpan LargeReplyTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// A longer disconnection counts as an outage, during which holders could not renew. Shorter ones, such as a switch to another server,
     /// are ignored.
@@ -42,7 +45,7 @@ internal sealed partial class SessionKeeper : IAsyncDisposable
         _clock = clock;
         _logs = logs;
         _outageEndedAt = clock.GetTimestamp();
-        _current = Open();
+        _current = Open(ClientOptions());
         _following.RunAlways(s_rejectedPause, clock, FollowAsync, reason => Log.Failed(logs.CreateLogger<SessionKeeper>(), reason));
         Layout = CheckLayoutAsync(_following.Stopping);
     }
@@ -77,6 +80,12 @@ internal sealed partial class SessionKeeper : IAsyncDisposable
 
         return await OpenedAsync(cancellationToken);
     }
+
+    /// <summary>
+    /// Opens an additional session, which the caller must dispose. Replies arrive in order, so on the shared session a reply of many megabytes
+    /// would delay every other request, and one that takes too long would break the connection.
+    /// </summary>
+    internal ZooKeeperClient OpenForLargeReplies() => Open(ClientOptions() with { RequestTimeout = LargeReplyTimeout });
 
     public async ValueTask DisposeAsync()
     {
@@ -159,16 +168,18 @@ internal sealed partial class SessionKeeper : IAsyncDisposable
         ZooKeeperClient old = _current;
         TaskCompletionSource<ZooKeeperClient> replaced = _replaced;
         // Publish the new client before the new signal. A caller that reads the new signal then never waits on it for the old client.
-        _current = Open();
+        _current = Open(ClientOptions());
         Volatile.Write(ref _replaced, NewSignal());
         replaced.SetResult(_current);
         await old.DisposeAsync();
         return _current.Status;
     }
 
-    private ZooKeeperClient Open()
-    {
-        var options = new ZooKeeperOptions
+    private ZooKeeperClient Open(ZooKeeperOptions options) =>
+        _options.OpenSession?.Invoke(options) ?? new ZooKeeperClient(options, _logs.CreateLogger<ZooKeeperClient>());
+
+    private ZooKeeperOptions ClientOptions() =>
+        new()
         {
             Servers = _options.ZooKeeper,
             InProcess = _options.InProcess,
@@ -180,8 +191,6 @@ internal sealed partial class SessionKeeper : IAsyncDisposable
             MaxReplyBytes = MaxReplyBytes,
             Clock = _clock,
         };
-        return _options.OpenSession?.Invoke(options) ?? new ZooKeeperClient(options, _logs.CreateLogger<ZooKeeperClient>());
-    }
 
     private static TaskCompletionSource<ZooKeeperClient> NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

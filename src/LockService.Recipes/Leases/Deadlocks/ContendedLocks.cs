@@ -1,0 +1,68 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Store.Reads;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Deadlocks;
+
+/// <summary>
+/// Finds the locks that have waiters without reading every lock each time. A lock can only gain a waiter through a write, so after one full
+/// scan it is enough to read the locks that had waiters and those that the <see cref="DirectoryIndex"/> has seen change. Thread-safe.
+/// </summary>
+internal sealed class ContendedLocks(LeaseStore leaseStore, DirectoryIndexes indexes, StoreReader store) : IDisposable
+{
+    /// <summary>The number of locks to read in one request.</summary>
+    private const int ReadAtOnce = 100;
+
+    private readonly SemaphoreSlim _turn = new(1);
+
+    /// <summary>The locks that may have waiters. A cancelled call leaves the locks that it has not read here for the next call.</summary>
+    private readonly HashSet<string> _candidates = [];
+
+    private LeaseDirectory Locks => leaseStore.Of(LeaseKind.Lock);
+
+    /// <summary>Returns names that include every lock with a waiter that waits during the whole call. For a small directory, all names.</summary>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
+    internal async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
+    {
+        if (
+            await store.ReadAsync((client, token) => indexes.FindAsync(client, Locks.Queues.Path, token), cancellationToken)
+            is not { } index
+        )
+        {
+            return await Locks.Queues.ReadNamesAsync(cancellationToken);
+        }
+
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            _candidates.UnionWith(index.TakeChanged());
+            foreach (string[] names in _candidates.ToArray().Chunk(ReadAtOnce))
+            {
+                await RemoveUncontendedAsync(names, cancellationToken);
+            }
+
+            _candidates.TrimExcess();
+            return [.. _candidates];
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task RemoveUncontendedAsync(string[] names, CancellationToken cancellationToken)
+    {
+        var batch = new ReadBatch();
+        Array.ForEach(names, name => batch.GetData(Locks.Queues.PathOf(name)));
+
+        // The index has its own session. Without a sync, this one could miss the reported change, and the lock would not be read again.
+        ReadBatchResult read = await store.ReadAsync(
+            (client, token) => StoreReader.ReadLatestAsync(client, batch, token),
+            cancellationToken
+        );
+        _candidates.ExceptWith(names.Where((_, i) => read.Error(i) != ErrorCode.Ok || Locks.Parse(read.Data(i)).Waiters.Length == 0));
+    }
+}

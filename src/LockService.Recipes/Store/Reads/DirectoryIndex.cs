@@ -1,0 +1,183 @@
+using System.Collections.Immutable;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>
+/// The sorted resource names of one large directory, kept current by a watch. ZooKeeper can only list all children of a znode, unsorted, so
+/// without an index every page of a list would cost as much as the whole directory.
+/// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>The index adds a recursive watch and then lists the directory once. A change between the two is applied twice, which is harmless.</item>
+/// <item>Each event for a child of the directory adds or removes a name.</item>
+/// <item>A reader first sends a <c>sync</c>. ZooKeeper delivers the events of all earlier transactions before the reply to it, so after
+/// applying the buffered events the index is as current as a new listing: it is linearizable.</item>
+/// </list>
+/// <para>
+/// The index closes when the connection is lost, because events may be missing, and when it has not been used for a while, because the watch
+/// costs one event per write. <see cref="DirectoryIndexes"/> then replaces it. It has its own session, so that neither the listing nor the
+/// events delay other requests. Thread-safe.
+/// </para>
+/// </remarks>
+internal sealed class DirectoryIndex : IAsyncDisposable
+{
+    /// <summary>How long an unused index stays open.</summary>
+    internal static readonly TimeSpan IdleLifetime = TimeSpan.FromMinutes(2);
+
+    /// <summary>How often events are applied while there is no reader. This is what bounds the watch's buffer.</summary>
+    private static readonly TimeSpan s_applyInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ZooKeeperClient _client;
+    private readonly string _directory;
+    private readonly TimeProvider _clock;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task<PersistentWatch> _loaded;
+    private readonly Lock _gate = new();
+    private ImmutableSortedSet<string>.Builder _names = ImmutableSortedSet.CreateBuilder(ResourceName.Order);
+
+    /// <summary>The names that were written since the last <see cref="TakeChanged"/>; null before the first.</summary>
+    private HashSet<string>? _changed;
+
+    private volatile bool _isClosed;
+    private long _usedAt;
+
+    /// <summary>Starts to load the index.</summary>
+    /// <param name="client">A new session, which the index owns.</param>
+    /// <param name="directory">The parent znode of the resources.</param>
+    /// <param name="clock">The time source.</param>
+    internal DirectoryIndex(ZooKeeperClient client, string directory, TimeProvider clock)
+    {
+        _client = client;
+        _directory = directory;
+        _clock = clock;
+        _usedAt = clock.GetTimestamp();
+        _loaded = LoadAsync();
+        Completion = FollowAsync();
+    }
+
+    /// <summary>Whether the index has stopped following the directory.</summary>
+    internal bool IsClosed => _isClosed;
+
+    /// <summary>Completes when the index has closed its session.</summary>
+    internal Task Completion { get; }
+
+    /// <summary>A snapshot of the names, in <see cref="ResourceName.Order"/>. It shares its memory with the index.</summary>
+    internal ImmutableSortedSet<string> Names
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _names.ToImmutable();
+            }
+        }
+    }
+
+    /// <summary>Applies all changes that were committed before the call (step 3).</summary>
+    /// <returns>False if the index is closed.</returns>
+    /// <exception cref="ZooKeeperException">The index could not be loaded, or the connection was lost.</exception>
+    internal async Task<bool> TrySyncAsync(CancellationToken cancellationToken)
+    {
+        Volatile.Write(ref _usedAt, _clock.GetTimestamp());
+        PersistentWatch watch = await _loaded.WaitAsync(cancellationToken);
+        await _client.SyncAsync(_directory, cancellationToken);
+        return TryApplyEvents(watch);
+    }
+
+    /// <summary>
+    /// Returns the names whose znodes were created or updated since the previous call, and all names at the first call. An index supports
+    /// only one such consumer.
+    /// </summary>
+    internal IReadOnlyCollection<string> TakeChanged()
+    {
+        lock (_gate)
+        {
+            IReadOnlyCollection<string>? changed = _changed;
+            _changed = [];
+            return changed ?? _names.ToImmutable();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await Completion;
+        _stopping.Dispose();
+    }
+
+    /// <summary>Step 1. It continues when the request that started it times out, so that a retry finds the index loaded.</summary>
+    private async Task<PersistentWatch> LoadAsync()
+    {
+        // The buffer must not overflow: a reader could find it empty after the events were discarded and before the gap was reported.
+        PersistentWatch watch = await _client.AddWatchAsync(_directory, WatchScope.Subtree, bufferSize: int.MaxValue, _stopping.Token);
+        IReadOnlyList<string> nodes = await StoreReader.ListAsync(_client, _directory, _stopping.Token);
+        ImmutableSortedSet<string> names = nodes.Select(ResourceName.OfNode).ToImmutableSortedSet(ResourceName.Order);
+        lock (_gate)
+        {
+            _names = names.ToBuilder();
+        }
+
+        return watch;
+    }
+
+    private async Task FollowAsync()
+    {
+        try
+        {
+            PersistentWatch watch = await _loaded;
+            while (TryApplyEvents(watch) && _clock.GetElapsedTime(Volatile.Read(ref _usedAt)) < IdleLifetime)
+            {
+                await Task.Delay(s_applyInterval, _clock, _stopping.Token);
+            }
+        }
+        catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
+        {
+            // Readers get a failure to load from TrySyncAsync.
+        }
+        finally
+        {
+            _isClosed = true;
+            await _client.DisposeAsync();
+        }
+    }
+
+    /// <summary>Step 2.</summary>
+    /// <returns>False if the index is closed.</returns>
+    private bool TryApplyEvents(PersistentWatch watch)
+    {
+        lock (_gate)
+        {
+            while (!_isClosed && watch.TryRead(out WatchEvent change))
+            {
+                if (change.Type is WatchEventType.Gap or WatchEventType.SessionEnded)
+                {
+                    _isClosed = true;
+                }
+                else if (change.Path.LastIndexOf('/') == _directory.Length)
+                {
+                    Apply(change.Type, ResourceName.OfNode(change.Path[(_directory.Length + 1)..]));
+                }
+            }
+
+            return !_isClosed;
+        }
+    }
+
+    private void Apply(WatchEventType type, string name)
+    {
+        if (type == WatchEventType.NodeDeleted)
+        {
+            _names.Remove(name);
+            _changed?.Remove(name);
+            return;
+        }
+
+        if (type == WatchEventType.NodeCreated)
+        {
+            _names.Add(name);
+        }
+
+        _changed?.Add(name);
+    }
+}

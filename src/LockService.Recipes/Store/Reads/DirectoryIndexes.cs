@@ -1,0 +1,95 @@
+using LockService.Recipes.Store.Sessions;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Store.Reads;
+
+/// <summary>
+/// Reads the resource names for lists. A small directory is listed for every request, and a large one gets a <see cref="DirectoryIndex"/>
+/// on first use. Both ways are linearizable. Thread-safe.
+/// </summary>
+internal sealed class DirectoryIndexes(SessionKeeper sessions, BatchedReads reads, CoordinationOptions options, TimeProvider clock)
+    : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>The indexes that have not completed. At most one per directory is open.</summary>
+    private readonly List<(string Directory, DirectoryIndex Index)> _running = [];
+
+    private bool _isDisposed;
+
+    /// <summary>Returns the names that a page may contain, in order. Later reads on <paramref name="client"/> are linearizable too.</summary>
+    /// <exception cref="ZooKeeperException">A read failed. Retrying is up to the caller.</exception>
+    internal async Task<IEnumerable<string>> ReadNamesAsync(
+        ZooKeeperClient client,
+        string directory,
+        ListPage page,
+        CancellationToken cancellationToken
+    ) =>
+        await FindAsync(client, directory, cancellationToken) is { } index
+            ? page.NamesIn(index.Names)
+            : page.NamesOf(await reads.GetNamesAsync(client, directory, cancellationToken));
+
+    /// <summary>Returns the index of a directory, with all changes that were committed before the call; null if the directory is small.</summary>
+    /// <exception cref="ZooKeeperException">A read failed. Retrying is up to the caller.</exception>
+    internal async Task<DirectoryIndex?> FindAsync(ZooKeeperClient client, string directory, CancellationToken cancellationToken)
+    {
+        NodeData? parent = (await reads.GetDataAsync(client, [directory], latest: true, cancellationToken))[0];
+        if (parent is null || parent.Stat.ChildCount <= options.MaxSmallDirectory)
+        {
+            return null;
+        }
+
+        while (true)
+        {
+            DirectoryIndex index = GetOrOpen(directory);
+            if (await index.TrySyncAsync(cancellationToken))
+            {
+                return index;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        DirectoryIndex[] indexes;
+        lock (_gate)
+        {
+            _isDisposed = true;
+            indexes = [.. _running.Select(entry => entry.Index)];
+            _running.Clear();
+        }
+
+        await Task.WhenAll(indexes.Select(index => index.DisposeAsync().AsTask()));
+    }
+
+    private DirectoryIndex GetOrOpen(string directory)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                throw new DrainingException();
+            }
+
+            if (_running.Find(entry => entry.Directory == directory && !entry.Index.IsClosed).Index is { } open)
+            {
+                return open;
+            }
+
+            var index = new DirectoryIndex(sessions.OpenForLargeReplies(), directory, clock);
+            _running.Add((directory, index));
+            _ = RemoveWhenCompletedAsync(directory, index);
+            return index;
+        }
+    }
+
+    /// <summary>Frees the memory of a closed index, even if its directory is never listed again.</summary>
+    private async Task RemoveWhenCompletedAsync(string directory, DirectoryIndex index)
+    {
+        await index.Completion;
+        lock (_gate)
+        {
+            _running.Remove((directory, index));
+        }
+    }
+}

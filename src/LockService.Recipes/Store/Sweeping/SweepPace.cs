@@ -1,0 +1,28 @@
+namespace LockService.Recipes.Store.Sweeping;
+
+/// <summary>
+/// Spaces out the scans of a large directory, so that their average cost does not grow with its size. A directory of up to 100,000 resources
+/// is scanned in every sweep, and one of a million in every tenth. Not thread-safe.
+/// </summary>
+internal sealed class SweepPace(CoordinationOptions options)
+{
+    private int _sweepsToSkip;
+
+    /// <summary>Counts one sweep, and returns whether that sweep should scan the directory.</summary>
+    internal bool IsScanDue()
+    {
+        if (_sweepsToSkip == 0)
+        {
+            return true;
+        }
+
+        _sweepsToSkip--;
+        return false;
+    }
+
+    /// <summary>Records a scan.</summary>
+    /// <param name="liveResources">
+    /// The resources that stay. Counting garbage too would slow the cleanup down when it falls behind, and it might never catch up.
+    /// </param>
+    internal void OnScanned(int liveResources) => _sweepsToSkip = Math.Max(0, liveResources - 1) / options.ScannedPerSweep;
+}

@@ -1,0 +1,173 @@
+using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Counters;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Store.Reads;
+using LockService.Simulation.Scenarios;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Store;
+
+/// <summary>
+/// Lists and the wait-for graph of a directory that is too large to be listed for every request. The reader lowers the size from which a
+/// directory counts as large, and another instance makes all changes.
+/// </summary>
+public sealed class LargeDirectoryTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+{
+    private const int MaxSmall = 3;
+    private const string Counters = "/lockservice/counters";
+
+    private static readonly AcquireOptions s_hold = new() { Owner = "holder", Ttl = TimeSpan.FromHours(1) };
+
+    private readonly ZooKeeperProxy _proxy = zooKeeper.NewProxy();
+    private TestInstance _writer = null!;
+    private Coordination _reader = null!;
+
+    public async Task InitializeAsync()
+    {
+        _writer = await TestInstance.StartAsync(zooKeeper);
+        CoordinationOptions options = _writer.Options with
+        {
+            ZooKeeper = ConnectString.Parse(_proxy.ConnectString + _writer.Chroot),
+            MaxSmallDirectory = MaxSmall,
+        };
+        _reader = new Coordination(options, TimeProvider.System, NullLoggerFactory.Instance, runsBackgroundTasks: false);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _proxy.Admit();
+        await _reader.DisposeAsync();
+        await _writer.DisposeAsync();
+        _proxy.Dispose();
+    }
+
+    [Fact]
+    public async Task Every_acknowledged_acquire_and_release_shows_in_the_next_list_without_another_listing()
+    {
+        await HoldAsync("a", "b", "c", "d");
+        await ListLocksAsync();
+
+        for (int i = 0; i < 50; i++)
+        {
+            LockGrant grant = await Instances.GrantedAsync(_writer.Locks.AcquireAsync($"b/{i}", s_hold, default));
+            Assert.Equal(["a", "b", $"b/{i}", "c", "d"], await ListLocksAsync());
+            await _writer.Locks.ReleaseAsync(grant.Name, grant.LeaseId);
+            Assert.Equal(["a", "b", "c", "d"], await ListLocksAsync());
+        }
+
+        int indexConnection = _proxy.Requests.Last(request => request.Kind == RequestKind.AddWatch).Connection;
+        Assert.Single(_proxy.Requests, request => request.Connection == indexConnection && request.Kind == RequestKind.MultiRead);
+        Assert.Equal(2, _proxy.Accepted);
+    }
+
+    [Fact]
+    public async Task Pages_equal_those_of_a_plain_listing_for_every_prefix_and_cursor()
+    {
+        string[] names = ["a", "a/b", "a/c", "a%", "ab", "b", "\uE000", "\U0001F600", "\U0001F600/x"];
+        await Task.WhenAll(names.Select(name => _writer.Counters.SetAsync(name, 1, StateCondition.None, default)));
+        await _writer.Direct.CreateAsync($"{Counters}/a%41", "1"u8.ToArray());
+        string[] bounds = ["", "0", "a/", "a/\U0010FFFF", "aa", "z", .. names];
+
+        foreach ((string prefix, string after) in bounds.SelectMany(prefix => bounds.Select(after => (prefix, after))))
+        {
+            Page<CounterState> expected = await _writer.Counters.ListAsync(prefix, after, 2, default);
+            Page<CounterState> actual = await _reader.Counters.ListAsync(prefix, after, 2, default);
+            Assert.Equal(expected.Items, actual.Items);
+            Assert.Equal(expected.Next, actual.Next);
+        }
+    }
+
+    [Fact]
+    public async Task Lock_acquired_while_the_reader_was_disconnected_is_listed()
+    {
+        await HoldAsync("a", "b", "c", "d");
+        await ListLocksAsync();
+
+        _proxy.Refuse();
+        _proxy.Cut();
+        await HoldAsync("e");
+        _proxy.Admit();
+
+        Assert.Equal(["a", "b", "c", "d", "e"], await ListLocksAsync());
+    }
+
+    [Fact]
+    public async Task Snapshot_list_follows_changes_and_skips_tombstones()
+    {
+        foreach (string key in (string[])["a", "b", "c", "d", "e"])
+        {
+            await PutAsync(key);
+        }
+
+        await _reader.Configuration.ListAsync("", "", 2, withBodies: false, default);
+        await _writer.Configuration.RemoveAsync("a", StateCondition.None, default);
+        await _writer.Configuration.RemoveAsync("b", StateCondition.None, default);
+        await PutAsync("cc");
+
+        Page<ConfigValue> page = await _reader.Configuration.ListAsync("", "", 2, withBodies: false, default);
+
+        Assert.Equal(["c", "cc"], page.Items.Select(item => item.State.Key));
+        Assert.Equal("cc", page.Next);
+
+        Task PutAsync(string key) =>
+            _writer.Configuration.PutAsync(key, new NewConfig("1"u8.ToArray(), "text/plain", "me", null), StateCondition.None, default);
+    }
+
+    [Fact]
+    public async Task Sweep_lists_a_large_directory_on_a_session_of_its_own()
+    {
+        await HoldAsync("a", "b", "c", "d");
+
+        IReadOnlyList<string> names = await _reader.Get<StoreReader>().GetNamesAsync("/lockservice/locks", default);
+
+        Assert.Equal(["a", "b", "c", "d"], names.Order());
+        int separate = _proxy.Requests.Last(request => request.Kind == RequestKind.MultiRead).Connection;
+        Assert.Contains(_proxy.Requests, request => request.Connection == separate && request.Kind == RequestKind.CloseSession);
+    }
+
+    [Fact]
+    public async Task Wait_graph_finds_a_new_waiter_without_reading_all_locks_again()
+    {
+        const int Locks = 1_500;
+        await HoldAsync([.. Enumerable.Range(0, Locks).Select(i => $"l{i}")]);
+        Assert.Empty((await _reader.Locks.GetWaitsAsync(_ => true, default)).Waits);
+        using var stop = new CancellationTokenSource();
+        Task waiting = _writer.Locks.AcquireAsync("l7", s_hold with { Owner = "waiter", Wait = TimeSpan.FromMinutes(5) }, stop.Token);
+        await _writer.Direct.QueueIsAsync("l7", 2);
+        int before = Reads();
+
+        // The second graph has no change to go by, and must remember the lock.
+        WaitGraph[] graphs = [await _reader.Locks.GetWaitsAsync(_ => true, default), await _reader.Locks.GetWaitsAsync(_ => true, default)];
+
+        Assert.All(graphs, graph => Assert.Equal("l7", Assert.Single(graph.Waits).Lock));
+        Assert.InRange(Reads() - before, 1, (Locks / 100) - 1);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+
+        int Reads() => _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead);
+    }
+
+    [Fact]
+    public Task Unused_index_closes_and_the_next_list_opens_another() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep(options => options with { MaxSmallDirectory = 0 });
+            await instance.Counters.SetAsync("a", 1, StateCondition.None, default);
+            DirectoryIndex? index = await instance.Get<DirectoryIndexes>().FindAsync(site.Observer, Counters, default);
+
+            await site.PassAsync(DirectoryIndex.IdleLifetime + TimeSpan.FromSeconds(1));
+
+            Assert.True(index!.Completion.IsCompletedSuccessfully);
+            await instance.Counters.SetAsync("b", 1, StateCondition.None, default);
+            Assert.Equal(["a", "b"], (await instance.Counters.ListAsync("", "", 10, default)).Items.Select(item => item.Name));
+        });
+
+    private async Task<IEnumerable<string>> ListLocksAsync() =>
+        (await _reader.Locks.ListAsync("", "", 100, default)).Items.Select(item => item.Name);
+
+    private Task<LockGrant[]> HoldAsync(params string[] names) =>
+        Task.WhenAll(names.Select(name => Instances.GrantedAsync(_writer.Locks.AcquireAsync(name, s_hold, default))));
+}
