@@ -6,6 +6,7 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Store.Reads;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Queues;
@@ -29,6 +30,35 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
 
         Assert.Contains(await TakeAsync(instance, window), message => message.Name != first);
+    }
+
+    [Fact]
+    public async Task Return_queued_before_a_reset_does_not_bring_back_a_deleted_message()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
+        ReadyWindow window = await OpenAsync(instance);
+        QueueTree tree = window.Tail!.Tree;
+        var leader = new DeliveryRecord
+        {
+            State = DeliveryState.Returned,
+            Secret = "",
+            LeadsGroup = true,
+        };
+        var deleted = new MessageName(0, 7, 0);
+        Stat returned = await instance.Direct.SetDataAsync(tree.Returns, default, -1);
+        window.Returned(
+            tree.Incarnation,
+            [new ReadyMessage(deleted, new VersionedDelivery(deleted, 1, leader))],
+            [],
+            returned.ModifiedZxid
+        );
+
+        // A return by another instance makes the refresh reset the window.
+        await instance.Direct.SetDataAsync(tree.Returns, default, -1);
+        await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
+
+        Assert.NotEqual(deleted, Assert.Single(await TakeAsync(instance, window)).Name);
     }
 
     [Fact]

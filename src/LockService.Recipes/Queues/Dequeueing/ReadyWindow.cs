@@ -68,7 +68,9 @@ internal sealed class ReadyWindow(CachedQueue queue, TtlTimers ttls, BatchedRead
         Post(
             () =>
             {
-                if (Tail?.Tree.Incarnation == incarnation)
+                // After a reset, the window loads a state that includes the earlier writes. Replaying one could bring back a message that
+                // has since been deleted, and if that message has expired, no failed lease would reveal that its group is not blocked.
+                if (Tail?.Tree.Incarnation == incarnation && zxid > _returnsZxid)
                 {
                     done.ToList().ForEach(OfferNext);
                     messages
