@@ -19,8 +19,7 @@ namespace LockService.Recipes.Groups;
 /// <remarks>
 /// <see cref="TransactionRunner"/> runs the attempts and retries conflicts. A group is not a document, because every join would then read
 /// and rewrite the data of all members. A join reads only the stat of the group's znode and the znodes of its own member, so joins with
-/// different names do not conflict. As a result, concurrent joins can exceed <see cref="GroupRecipe.MaxMembers"/>. One request owns each
-/// object.
+/// different names do not conflict. <see cref="ConcurrentJoins"/> enforces the limit of members among them. One request owns each object.
 /// </remarks>
 internal sealed class GroupJoin(
     LeaseObserver observer,
@@ -31,6 +30,7 @@ internal sealed class GroupJoin(
     TransactionRunner transactions,
     InstanceLifetime lifetime,
     TimeProvider clock,
+    ConcurrentJoins concurrentJoins,
     LeaseResource group,
     JoinOptions options,
     IdempotencyRecord? record
@@ -51,7 +51,7 @@ internal sealed class GroupJoin(
     };
 
     /// <summary>What the current attempt has read.</summary>
-    private JoinSnapshot _snapshot = new(Directory: null, IsFull: false);
+    private JoinSnapshot _snapshot = new(Directory: null);
 
     /// <summary>The keys that are bound to the old lease and must be deleted with it; null if there is no old lease.</summary>
     private BoundKeys? _boundKeys;
@@ -64,13 +64,24 @@ internal sealed class GroupJoin(
     /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace.</exception>
     internal async Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken)
     {
-        CommitResult? written = await transactions.RunAsync(
-            [this],
-            Decide,
-            write => record?.AddTo(write, LeaseOutcome.Of(_lease.Id, _leaseRecord.TtlMs)),
-            deadline,
-            cancellationToken
-        );
+        bool hasReserved = false;
+        CommitResult? written = null;
+        concurrentJoins.Begin(group.Path);
+        try
+        {
+            written = await transactions.RunAsync(
+                [this],
+                Decide,
+                write => record?.AddTo(write, LeaseOutcome.Of(_lease.Id, _leaseRecord.TtlMs)),
+                deadline,
+                cancellationToken
+            );
+        }
+        finally
+        {
+            concurrentJoins.End(group.Path, hasReserved, written?.Zxid);
+        }
+
         if (written is null)
         {
             return null;
@@ -89,9 +100,14 @@ internal sealed class GroupJoin(
         bool Decide()
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (_snapshot.IsFull)
+            if (_snapshot.MemberVersion is null && !hasReserved)
             {
-                throw new GroupFullException(group.Name);
+                int members = (_snapshot.Directory?.ChildCount ?? 0) / GroupListing.ZnodesPerMember;
+                hasReserved = concurrentJoins.TryReserve(group.Path, members, _snapshot.Directory?.ChildrenZxid ?? 0);
+                if (!hasReserved)
+                {
+                    throw new GroupFullException(group.Name);
+                }
             }
 
             if (_snapshot.OldLease is not null && !options.MayReplace(_snapshot.Principal))
@@ -175,13 +191,13 @@ internal sealed class GroupJoin(
         Stat? directory = await directoryRead;
         if (await memberRead is not { } member)
         {
-            return new JoinSnapshot(directory, IsFull: directory?.ChildCount >= GroupListing.ZnodesPerMember * GroupRecipe.MaxMembers);
+            return new JoinSnapshot(directory);
         }
 
         string? oldLease = MemberRecord.Parse(member.Data) is { } stored ? group.Child(stored.Lease) : null;
         if (oldLease is not null && await client.GetDataAsync(oldLease, cancellationToken) is { } lease)
         {
-            return new JoinSnapshot(directory, IsFull: false, member.Stat.Version, oldLease, LeaseRecord.Parse(lease.Data)?.Principal);
+            return new JoinSnapshot(directory, member.Stat.Version, oldLease, LeaseRecord.Parse(lease.Data)?.Principal);
         }
 
         // The lease is missing. If the member znode is unchanged, the lease was deleted directly in ZooKeeper, and the join reuses the
@@ -189,21 +205,14 @@ internal sealed class GroupJoin(
         // version (the ABA problem). An update would then pass its version check and leave two live leases for one name. So the join
         // creates the znode instead, which conflicts if it exists.
         Stat? current = await client.ExistsAsync(_memberPath, cancellationToken);
-        return new JoinSnapshot(directory, IsFull: false, current?.ModifiedZxid == member.Stat.ModifiedZxid ? member.Stat.Version : null);
+        return new JoinSnapshot(directory, current?.ModifiedZxid == member.Stat.ModifiedZxid ? member.Stat.Version : null);
     }
 
     /// <param name="Directory">The stat of the group's znode; null if it does not exist.</param>
-    /// <param name="IsFull">Whether the member is new and the group has reached its limit of members.</param>
     /// <param name="MemberVersion">The version of the member znode; null if the znode must be created.</param>
     /// <param name="OldLease">The path of the lease znode that the join replaces; null if there is none.</param>
     /// <param name="Principal">The principal that holds the old lease; null if authentication is off.</param>
-    private sealed record JoinSnapshot(
-        Stat? Directory,
-        bool IsFull,
-        int? MemberVersion = null,
-        string? OldLease = null,
-        string? Principal = null
-    );
+    private sealed record JoinSnapshot(Stat? Directory, int? MemberVersion = null, string? OldLease = null, string? Principal = null);
 }
 
 /// <summary>Creates the <see cref="GroupJoin"/> for each join request.</summary>
@@ -218,6 +227,8 @@ internal sealed class GroupJoinFactory(
     TimeProvider clock
 )
 {
+    private readonly ConcurrentJoins _concurrentJoins = new();
+
     internal GroupJoin Create(LeaseResource group, JoinOptions options, IdempotencyRecord? record) =>
-        new(observer, expiry, boundKeys, metrics, store, transactions, lifetime, clock, group, options, record);
+        new(observer, expiry, boundKeys, metrics, store, transactions, lifetime, clock, _concurrentJoins, group, options, record);
 }

@@ -69,7 +69,7 @@ public sealed class CounterVersionTests(CounterVersionTests.AgedCounters counter
     [Theory]
     [InlineData(-2)]
     [InlineData(-1)]
-    public async Task Counter_can_reject_an_increment_be_deleted_and_be_set_after_its_znode_version_wrapped_to_negative(int version)
+    public async Task Range_check_delete_and_set_work_after_the_znode_version_wraps_to_negative(int version)
     {
         await using TestInstance instance = await StartAtAsync(version);
 

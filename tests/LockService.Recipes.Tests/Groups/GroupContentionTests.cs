@@ -35,6 +35,24 @@ public sealed class GroupContentionTests
         });
 
     [Fact]
+    public Task Burst_of_joins_fills_a_group_exactly_to_its_limit() =>
+        Scenario.PlayAsync(async site =>
+        {
+            GroupRecipe groups = site.Start().Groups;
+            await GroupTests.JoinedAsync(groups, "first");
+
+            Exception?[] errors = await Task.WhenAll(
+                Enumerable
+                    .Range(0, GroupRecipe.MaxMembers + 200)
+                    .Select(number => Record.ExceptionAsync(() => GroupTests.JoinedAsync(groups, $"member-{number}")))
+            );
+
+            Assert.All(errors.OfType<Exception>(), error => Assert.IsType<GroupFullException>(error));
+            Assert.Equal(GroupRecipe.MaxMembers, (await groups.GetAsync("g", new GroupCondition(), default)).Members.Count);
+            await GroupTests.JoinedAsync(groups, "first");
+        });
+
+    [Fact]
     public Task Join_succeeds_after_the_old_lease_znode_was_deleted_directly_in_ZooKeeper() =>
         Scenario.PlayAsync(async site =>
         {

@@ -68,7 +68,7 @@ internal sealed class Alarm : IAsyncDisposable
         {
             if (_at == Never)
             {
-                // SetFor re-armed the timer while an earlier callback was still queued, and that callback has done the run.
+                // Nothing is due. The timer can fire twice for one run if SetFor re-arms it while its callback is already queued.
                 return;
             }
 
