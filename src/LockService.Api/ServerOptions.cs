@@ -47,7 +47,8 @@ internal sealed partial class ServerOptions : IValidatableObject
         {
             yield return Setting.Error(
                 nameof(PathBase),
-                $"'{PathBase}' is not a path such as /shard-a. Each segment must begin with a letter or digit, and can also contain - _ and ."
+                $"'{PathBase}' is not a path such as /shard-a. Each segment must follow a slash, begin with a letter or digit, and "
+                    + "contain only letters, digits, hyphens, underscores and dots."
             );
         }
     }

@@ -209,8 +209,8 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         [LoggerMessage(
             1,
             LogLevel.Warning,
-            "Too many connections have not sent a request, so idle ones are being closed. {Address} has an above-average number of "
-                + "them; block it if it is not one of your clients"
+            "Too many connections have not sent a request, so idle ones are being closed. One of them came from {Address}. If "
+                + "this warning keeps naming that address and it is not one of your clients, block it"
         )]
         internal static partial void Full(ILogger log, IPAddress address);
     }

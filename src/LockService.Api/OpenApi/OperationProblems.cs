@@ -76,7 +76,7 @@ internal static class OperationProblems
         };
         var response = new OpenApiResponse
         {
-            Description = string.Join("; ", kinds.Select(kind => $"{kind.Code}: {kind.Title}")) + ".",
+            Description = string.Join('\n', kinds.Select(kind => $"- `{kind.Code}`: {kind.Title}.")),
             Content = new Dictionary<string, OpenApiMediaType> { [ProblemResult.ContentType] = content },
         };
         if (kinds.Any(kind => kind.RetryAfter is not null))

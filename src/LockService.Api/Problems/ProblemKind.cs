@@ -75,7 +75,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
     internal static readonly ProblemKind WrongKind = new(
         ErrorCodes.WrongKind,
         409,
-        "The stored data cannot be read",
+        "The stored data has an unknown format",
         "The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it."
     );
 
