@@ -63,10 +63,8 @@ public sealed class ControlTests(ITestOutputHelper output)
             ',',
             StringSplitOptions.RemoveEmptyEntries
         );
-        return Mutants
-            .All.Select(mutant => (mutant, (string?)null))
-            .Concat(Own)
-            .Where(one => asked.Contains("1") || asked.Contains(one.Item1.Name));
+        (Mutant Mutant, string? Play)[] all = [.. Mutants.All.Select(mutant => (mutant, (string?)null)), .. Own];
+        return asked is ["1"] ? all : asked.Select(name => Assert.Single(all, one => one.Mutant.Name == name));
     }
 
     private static string Read(string path) => File.ReadAllText(Repository.File(path));
