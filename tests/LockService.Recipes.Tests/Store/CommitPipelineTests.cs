@@ -66,7 +66,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Unconditional_operation_of_a_part_succeeds_at_any_znode_version()
+    public async Task Unconditional_operation_attached_as_a_WritePart_succeeds_at_any_znode_version()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Direct.CreateAsync("/touched");
@@ -177,6 +177,22 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
         await instance.Pipelines.DisposeAsync();
 
         Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names);
+    }
+
+    [Fact]
+    public async Task Rejection_of_a_resend_is_discarded_if_the_first_attempt_turns_out_to_be_applied()
+    {
+        var part = new Touching();
+        var write = new PendingWrite(new AtomicWrite("a").Add(part, new WriteOperation.SetData("/a", default, 0)), long.MaxValue, 0);
+        var batch = new Batch([write]);
+        Attempt first = batch.NextAttempt("/sequence", expectedVersion: 0, number: 1)!;
+        batch.LeaveOpen(first);
+        batch.Reject(write, CommitResult.Rejected(write.Write, ErrorCode.BadVersion, failedIndex: 0));
+
+        batch.Applied(first, default(Stat) with { ModifiedZxid = 7 });
+
+        Assert.True((await write.Result).Committed);
+        Assert.Equal((true, ErrorCode.Ok, 7), (part.IsDone, part.Rejection, part.Zxid));
     }
 
     private sealed class Touching : WritePart;

@@ -19,7 +19,7 @@ internal sealed class Batch(List<PendingWrite> writes)
 {
     private readonly PendingWrite[] _all = [.. writes];
     private readonly List<Attempt> _open = [];
-    private readonly List<(PendingWrite Unit, CommitResult Rejection)> _heldBack = [];
+    private readonly List<(PendingWrite Write, CommitResult Rejection)> _heldBack = [];
 
     /// <summary>Whether an attempt was sent and it is not known whether it was applied.</summary>
     internal bool IsOpen => _open.Count > 0;
@@ -82,9 +82,9 @@ internal sealed class Batch(List<PendingWrite> writes)
         CommitResult result = Attempt.ResultOf(sequence);
         Array.ForEach(attempt.Writes, write => write.Complete(result));
 
-        foreach ((PendingWrite write, CommitResult rejection) in _heldBack)
+        // A write that a later attempt rejected has still succeeded if the applied attempt contained it.
+        foreach ((PendingWrite write, CommitResult rejection) in _heldBack.Where(held => !attempt.Writes.Contains(held.Write)))
         {
-            // This has no effect on a write that the applied attempt contained, because it has already completed with success.
             write.Complete(rejection);
         }
     }
@@ -122,7 +122,7 @@ internal sealed class Attempt
     /// <summary>
     /// Maps an index in the transaction to a write and the index within that write. Index 0 is the sequence znode and is not valid here.
     /// </summary>
-    internal (PendingWrite Unit, int Index) OwnerOf(int operation)
+    internal (PendingWrite Write, int Index) OwnerOf(int operation)
     {
         int index = operation - 1;
         foreach (PendingWrite write in Writes)
