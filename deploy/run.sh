@@ -11,7 +11,8 @@ set -eu
 
 repository=$(cd "$(dirname "$0")/.." && pwd)
 port=${ZOOKEEPER_PORT:-2181}
-# ZooKeeper does not lock its data directory. With one directory per port, a second server fails to bind instead of sharing the files.
+# ZooKeeper does not lock its data directory, so two servers could share the files by accident. Naming the directory after the port prevents
+# that: a second server with the same directory also has the same port, and fails to bind.
 data=$repository/.data/zookeeper-$port
 jvm_flags='-Xmx512m -Dzookeeper.extendedTypesEnabled=true'
 

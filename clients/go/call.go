@@ -22,12 +22,12 @@ type call struct {
 	// body is sent unchanged if it is a []byte, and as JSON otherwise.
 	body   any
 	header map[string]string
-	// wait is how long the service may delay its response. If it is positive, it is sent as waitMs: in the query of a GET, and otherwise
-	// in the body, which must then be an Object.
+	// wait is how long the service may delay its response. A positive wait is sent as waitMs. A GET has waitMs in its query. Other methods
+	// have it in the body, which must then be an Object.
 	wait time.Duration
 	// needsKey is set for writes that must not be applied twice.
 	needsKey bool
-	// retryTooMany makes a call that does not wait retry status 429.
+	// retryTooMany enables retries after status 429 for a call that has no wait.
 	retryTooMany bool
 	// isEmpty recognizes a successful response that only means "nothing yet", so that a long wait continues.
 	isEmpty func(response) bool
@@ -45,7 +45,7 @@ func write(method, path string, body any, wait time.Duration) call {
 	return call{method: method, path: path, body: body, wait: wait, needsKey: true}
 }
 
-// idempotentPost returns a call that is safe to apply twice. It has no idempotency key, which saves the service a record.
+// idempotentPost returns a call that is safe to apply twice. It has no idempotency key, so the service stores no record of it.
 func idempotentPost(path string, body Object) call {
 	return call{method: http.MethodPost, path: path, body: body}
 }
@@ -71,7 +71,8 @@ func (c call) withShorterWait(wait time.Duration) call {
 	return c.with("Prefer", fmt.Sprintf("wait=%d", roundUp(wait, time.Second)))
 }
 
-// encode returns a copy whose body is a []byte, and which waits for the given part of the call's wait.
+// encode returns a copy of the call with its body serialized to a []byte. The copy waits only for the given duration, which is one part of
+// the call's total wait.
 func (c call) encode(wait time.Duration) (call, error) {
 	path, _, hasQuery := strings.Cut(c.path, "?")
 	for _, segment := range strings.Split(path, "/")[1:] {
@@ -198,7 +199,8 @@ func omitZero(fields Object) Object {
 
 // A durationOption is a duration with the name under which the caller set it. It is sent in milliseconds.
 //
-// Waits and the delays of single messages do not use this type. They are often computed, so a tiny value is no sign of a mistake.
+// Waits and the delays of single messages do not use this type, and so skip its check for tiny values. Callers often compute those
+// durations, so a tiny value does not indicate a mistake.
 type durationOption struct {
 	name  string
 	value time.Duration

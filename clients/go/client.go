@@ -38,7 +38,8 @@ type Options struct {
 	RetryTimeout time.Duration
 	// AttemptTimeout is how long an attempt may go without sending or receiving data, in addition to its wait. Default: 5 s.
 	AttemptTimeout time.Duration
-	// RetryTooManyRequests makes calls that do not wait retry status 429 after Retry-After. Waiting calls always do.
+	// RetryTooManyRequests makes the client retry calls without a wait after status 429, once Retry-After has passed. Calls with a wait are
+	// always retried.
 	RetryTooManyRequests bool
 	// Logger receives warnings about outages, failed handlers and lost leadership. Default: the standard logger.
 	Logger Logger

@@ -27,7 +27,7 @@ type ConfigValue struct {
 	// Body has the bytes that were stored.
 	Body        []byte
 	ContentType string
-	// ETag identifies this version. Pass it to [Config.Put] to replace this version and no later one.
+	// ETag identifies this version. Pass it to [Config.Put] to write only if the value has not changed since this version.
 	ETag string
 }
 

@@ -148,8 +148,8 @@ func (c *consumer) process(ctx context.Context, message *Message) {
 		<-c.busy
 	}()
 	failure = c.handle(message.lease.Context(withoutCancel{ctx}), message)
-	// A handler may react to its cancelled context by returning nil early. The service would still accept an ack during the last fifth of
-	// the lease, and the unfinished message would be lost.
+	// A handler may react to its cancelled context by returning nil early. The context is cancelled while a fifth of the lease still
+	// remains, so the service would accept an ack and delete the unfinished message.
 	if failure == nil && errors.Is(message.Check(), ErrLeaseLost) {
 		failure = errLostWhileHandling
 	}

@@ -50,8 +50,8 @@ func (e *Election) TryCampaign(ctx context.Context, options ...*ElectionOptions)
 // RunWhileLeader waits to become the leader and calls lead. If leadership is lost, it cancels lead's context with the cause
 // [ErrLeaseLost], waits for lead to return, and campaigns again. It keeps campaigning through outages, and ignores the Wait option.
 //
-// If lead returns while it is the leader, the client resigns and returns lead's result. When ctx ends, it waits for lead, resigns, and
-// returns nil, unless lead returned an error other than the context's.
+// If lead returns while this client is the leader, the client resigns and RunWhileLeader returns lead's result. When ctx ends,
+// RunWhileLeader waits for lead to return and resigns. It then returns nil, unless lead returned an error other than the context's error.
 func (e *Election) RunWhileLeader(ctx context.Context, lead func(context.Context, *Lease) error, options ...*ElectionOptions) error {
 	if lead == nil {
 		return errors.New("lockservice: the function is nil")

@@ -131,7 +131,7 @@ func (e *Error) isWaitTimeout(waitedInFull bool, remaining time.Duration) bool {
 	case "rate-limited":
 		return e.RetryAfter > 0 && e.RetryAfter < remaining
 	case "barrier-incomplete", "counter-out-of-range", "not-found":
-		// Before the end of the wait, these mean something else, for example that the barrier was broken.
+		// These codes mean a timeout only if the whole wait has elapsed. Earlier, they report a real failure, such as a broken barrier.
 		return waitedInFull
 	default:
 		return false

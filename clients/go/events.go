@@ -26,7 +26,8 @@ func (r *requester) watch(ctx context.Context, path string, handle func(Event) e
 	return r.runLoop(ctx, func(ctx context.Context) error {
 		lastID := ""
 		for {
-			// The handler's error is kept apart, because it must end the watch even if it is a transient error of another call.
+			// The handler's error is stored separately from the stream's error. It must end the watch even if it looks transient, as when
+			// the handler returns the error of another call.
 			var handlerErr error
 			call := get(path, 0).with("Accept", "text/event-stream").with("Last-Event-ID", lastID)
 			err := r.stream(ctx, call, func(event Event, id string) bool {

@@ -10,7 +10,7 @@ import (
 // A Lease is a held lock, semaphore permit, leadership or group membership. The client renews it in the background until it is released.
 // It is safe for concurrent use.
 //
-// A lease is lost when it is revoked, or when no renewal succeeds for four fifths of its TTL. The last fifth is the time for the work to
+// A lease is lost when it is revoked, or when no renewal succeeds for four fifths of its TTL. The remaining fifth gives the work time to
 // stop. The TTL is counted from when the request that granted or renewed the lease was sent, on a clock that keeps running while the
 // machine is suspended. A lost lease stays lost, even if a late renewal succeeds.
 type Lease struct {
@@ -106,9 +106,9 @@ func (l *Lease) Renew(ctx context.Context) error {
 	return l.Check()
 }
 
-// Release releases the lease, and may be called more than once. It returns [ErrLeaseLost] if the lease had already been lost, in which
-// case the work may have overlapped with another holder's, and [ErrClosed] if the client had been closed. An unreachable service is not
-// an error, because the lease then expires.
+// Release releases the lease, and may be called more than once. It returns [ErrLeaseLost] if the lease had already been lost, in which case
+// the work may have overlapped with another holder's work. It returns [ErrClosed] if the client had been closed. An unreachable service is
+// not an error, because the lease then expires.
 func (l *Lease) Release() error {
 	if l.beginRelease(ErrReleased) && l.manager != nil && !l.manager.release(l) {
 		l.setCause(ErrLeaseLost)

@@ -122,7 +122,7 @@ func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, method, p
 	return result, err
 }
 
-// forget stops renewing a lease that another successful request of its holder has released.
+// forget stops renewing a lease that its holder has ended with another request, such as a resignation or a transaction.
 func (m *leaseManager) forget(lease *Lease) {
 	m.renewer.remove(lease)
 	lease.beginRelease(ErrReleased)
@@ -146,7 +146,8 @@ func (m *leaseManager) release(lease *Lease) bool {
 	return m.releaseIDs([]string{lease.ID()}, lease.Remaining())
 }
 
-// releaseIDs retries for no longer than the leases last, and returns false if the service reports that one had already ended.
+// releaseIDs releases leases, and stops retrying once they would have expired anyway. It returns false if the service reports that one of
+// the leases had already ended.
 func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), remaining)
 	defer cancel()
@@ -154,7 +155,7 @@ func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration) bool {
 	call.retryTooMany = true
 	var reply struct{ Lost []string }
 	result, err := m.requester.send(ctx, call)
-	// A retry also reports the leases as lost if the first attempt released them.
+	// If the release was retried, "lost" may only mean that the first attempt already released the leases.
 	return err != nil || result.mayBeDuplicate || result.decode(&reply) != nil || len(reply.Lost) == 0
 }
 
@@ -168,8 +169,8 @@ func (m *leaseManager) releaseAbandoned(replay func() (response, error), reopenP
 	})
 }
 
-// releaseUnused releases a lease that the application never received. The reopenPath is set for a lock with a minimum hold time, which a
-// plain release would leave in force.
+// releaseUnused releases a lease that the application never received. The reopenPath is set for a lock with a minimum hold time. A plain
+// release would keep such a lock unavailable until that time has passed, whereas reopening frees it at once.
 func (m *leaseManager) releaseUnused(id string, ttl time.Duration, reopenPath string) {
 	if reopenPath == "" {
 		m.releaseIDs([]string{id}, ttl)
@@ -221,8 +222,8 @@ func (m *leaseManager) close() {
 	}
 }
 
-// watchRevocations listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event does not end
-// a lease by itself: it triggers a renewal, whose response decides.
+// watchRevocations listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event only triggers
+// a renewal. The renewal's response determines whether the lease is lost.
 func (m *leaseManager) watchRevocations(ctx context.Context) {
 	for delay := revocationStreamDelay; sleep(ctx, delay) == nil; delay = rejectedStreamDelay {
 		// If the service rejects the stream, regular renewals still detect a revocation.

@@ -62,8 +62,9 @@ func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease,
 	return l.acquire(ctx, optionsOf(options), 0)
 }
 
-// WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context of work is that
-// of [Lease.Context]. It returns work's error, or [ErrLeaseLost] if the lock was lost and work returned nil or its context's error.
+// WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context passed to work comes
+// from [Lease.Context], so it ends if the lock is lost. WithLock normally returns work's error. If the lock was lost and work returned nil
+// or [context.Canceled], WithLock returns [ErrLeaseLost] instead.
 func (c *Client) WithLock(ctx context.Context, name string, work func(context.Context, *Lease) error, options ...*LockOptions) (err error) {
 	if work == nil {
 		return errors.New("lockservice: the function is nil")
@@ -144,7 +145,7 @@ type LockState struct {
 	Held    bool         `json:"held"`
 	Mode    LockMode     `json:"mode"`
 	Holders []LockHolder `json:"holders"`
-	// Waiters is empty in lists.
+	// Waiters is empty in the results of [Client.Locks].
 	Waiters     []LockWaiter `json:"waiters"`
 	QueueLength int          `json:"queueLength"`
 }

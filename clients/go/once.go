@@ -27,15 +27,15 @@ type OnceOptions struct {
 	Wait time.Duration
 }
 
-// Get unmarshals the cached JSON into the value that value points to. If there is none and no other client is computing it, Get calls
-// compute under a lease and stores the result. If compute fails, the next waiting client computes it. Get fails with [ErrNotLoaded] if
-// the Wait option elapses.
+// Get unmarshals the cached JSON into the variable that value points to. If nothing is cached and no other client is computing the value,
+// Get calls compute under a lease and stores the result. If compute fails, the next waiting client computes the value. Get fails with
+// [ErrNotLoaded] if the Wait option elapses.
 //
-// The context of compute is that of [Lease.Context]. If it ends before compute returns, the result is not stored, and Get fails with
-// compute's own error, or else with [ErrLeaseLost], [ErrClosed] or the error of ctx.
+// The context passed to compute comes from [Lease.Context]. If that context ends before compute returns, the result is not stored. Get then
+// returns compute's own error if there is one, and otherwise [ErrLeaseLost], [ErrClosed] or the error of ctx.
 func (o *Once) Get(ctx context.Context, value any, compute func(context.Context) (any, error), options ...*OnceOptions) error {
 	settings := optionsOf(options)
-	// The TTL is sent only after compute has run, which is too late to report a mistake.
+	// Validate the TTL now. It is sent only after compute has run, so rejecting it then would waste the computation.
 	if err := option("TTL", settings.TTL).check(); err != nil {
 		return err
 	}
@@ -66,8 +66,8 @@ func (o *Once) Remove(ctx context.Context, reason string) error {
 
 func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.Context) (any, error), ttl time.Duration) (json.RawMessage, error) {
 	computed, err := compute(lease.Context(ctx))
-	// The function may react to its cancelled context by returning a partial value, which the service would still accept during the last
-	// fifth of the lease. If ctx has ended instead, the request below is not sent.
+	// If the lease is lost, compute may react to its cancelled context by returning a partial value. The service would still accept that
+	// value during the last fifth of the lease, so check the lease first. An ended ctx needs no check: it stops the request below.
 	if ended := lease.Check(); ended != nil && (err == nil || errors.Is(err, context.Canceled)) {
 		err = ended
 	}

@@ -9,7 +9,8 @@ import (
 
 const defaultMessageLease = 30 * time.Second
 
-// A Queue is a work queue with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged.
+// A Queue is a work queue with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. After
+// MaxDeliveries failed deliveries (16 by default), the message becomes a dead letter and is no longer delivered.
 type Queue struct{ resource }
 
 // Queue returns a handle for the named queue.
@@ -79,8 +80,8 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 		messages, err := readMessages(result, 0, 0)
 		return err == nil && len(messages) == 0
 	}
-	// The response does not say when the leases began, so they are counted from before the request. After a long wait that leaves too
-	// little time, so they are extended first.
+	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
+	// estimate leaves too little lease time, so the leases are extended before they are used.
 	start := now()
 	result, err := q.client.requester.send(ctx, call)
 	if err != nil {
@@ -214,11 +215,12 @@ type QueueSettings struct {
 	// Backoff is the delay after a message's first failed delivery. It doubles with each further failure, up to MaxBackoff.
 	// Default: 0, so a failed message is redelivered at once.
 	Backoff, MaxBackoff time.Duration
-	// OnDeadLetter is "continue" or "stop": whether a dead letter blocks the later messages of its group.
+	// OnDeadLetter is "continue" or "stop". With "stop", a dead letter blocks the later messages that have the same GroupID.
 	OnDeadLetter string
-	// Deduplicate is "window" or "until-acked": how long a deduplication key applies.
+	// Deduplicate sets how long a deduplication key applies: "window" for the DeduplicationWindow, or "until-acked" for as long as the
+	// message is in the queue.
 	Deduplicate string
-	// DeduplicationWindow is the duration for "window".
+	// DeduplicationWindow is how long a deduplication key applies if Deduplicate is "window".
 	DeduplicationWindow time.Duration
 }
 

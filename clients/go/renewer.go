@@ -62,7 +62,8 @@ func (r *renewer) leases() []*Lease {
 	return leases
 }
 
-// renewNow renews the leases with the given fencing token, or all leases if it is 0, to find out whether they were revoked.
+// renewNow renews leases immediately, to find out whether they were revoked. It renews only the leases that have the given fencing token.
+// If the token is 0, it renews all leases.
 func (r *renewer) renewNow(token int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

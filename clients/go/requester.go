@@ -15,16 +15,18 @@ import (
 const (
 	firstBackoff = 50 * time.Millisecond
 	maxBackoff   = time.Second
-	// The last attempt gets at least this long. Cutting it shorter would needlessly make the outcome of a write unknown.
+	// The minimum timeout of an attempt, even at the deadline. Aborting a write sooner would needlessly leave its outcome unknown.
 	minAttemptTime = time.Second
-	// A hung instance is indistinguishable from one that keeps a waiter waiting, and proxies close silent connections. A waiting request
-	// is therefore resent after this many attempt timeouts (60 s by default). Its idempotency key preserves its queue position.
+	// While a request waits, the client cannot tell a hung instance from a healthy one, and proxies close silent connections. A waiting
+	// request is therefore resent after this many attempt timeouts (60 s by default). Its idempotency key preserves its queue position.
 	maxAttemptTimeouts = 12
 	// maxRoundTime is the longest wait under one idempotency key. The service keeps a key for 10 minutes, which must also cover retries.
 	maxRoundTime = 9 * time.Minute
-	// retryMargin is how long after the deadline the last attempt may still be sent, and how long it may then take to arrive.
+	// retryMargin is included twice in the idempotency record's retention: the last attempt may be sent this long after the deadline, and
+	// may take this long again to reach the service.
 	retryMargin = 5 * time.Second
-	// Every server accepts an Idempotency-Retention in this range. Its default is at least the upper end.
+	// Every server accepts an Idempotency-Retention header in this range. Without the header, a server keeps the idempotency record for at
+	// least the maximum of this range.
 	minRetention = 30 * time.Second
 	maxRetention = 600 * time.Second
 	// cleanupTimeout bounds the cleanup after a cancelled call or a panic, so that a process can exit during an outage.
@@ -80,7 +82,8 @@ func (r *requester) sendRounds(ctx context.Context, call call) (response, error)
 		if errors.Is(err, ErrOutcomeUnknown) {
 			unknown = err
 		} else if errors.Is(err, ErrUnavailable) && unknown != nil {
-			// ErrUnavailable promises that nothing was applied, which must also hold for the earlier rounds.
+			// ErrUnavailable tells the caller that nothing was applied, so it must not be returned if an earlier round may have been
+			// applied.
 			err = unknown
 		}
 		if remaining <= maxRoundTime {
@@ -93,7 +96,8 @@ func (r *requester) sendRounds(ctx context.Context, call call) (response, error)
 		var problem *Error
 		switch {
 		case err == nil:
-			// A read that waited in full has probably timed out. If its condition is met after all, the next round returns at once.
+			// A read that used its whole wait has probably timed out, so start another round. If the awaited condition was in fact met,
+			// that round returns at once.
 			isEmpty := call.isEmpty != nil && call.isEmpty(result) || call.method == http.MethodGet && waitedInFull
 			if !isEmpty {
 				return result, nil
@@ -104,7 +108,8 @@ func (r *requester) sendRounds(ctx context.Context, call call) (response, error)
 			r.logOutage(call.path, problem)
 			delay, waitedInFull = jitter(longer(problem.RetryAfter, maxBackoff), 0.25), false
 		case problem.isWaitTimeout(waitedInFull, left):
-			// The service rejects a wait at once if it knows that the round is too short, for example because of a minimum hold time.
+			// The service rejects a request at once if it cannot succeed within this round, for example because of a minimum hold time.
+			// Pause before the next round to avoid a busy loop.
 			delay = longer(maxBackoff, problem.RetryAfter-maxRoundTime)
 		default:
 			return result, err
@@ -284,7 +289,7 @@ func (r *requester) baseURL(skip int) string {
 	return r.urls[(r.current+skip)%len(r.urls)]
 }
 
-// failOver switches to the next instance. Concurrent calls that fail at the same instance advance by one instance in total.
+// failOver switches to the next instance. If several concurrent calls fail at the same instance, only the first of them switches.
 func (r *requester) failOver(from string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

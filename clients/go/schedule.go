@@ -26,7 +26,8 @@ type ScheduleOptions struct {
 	Cron, TimeZone string
 	// Every is the interval between runs.
 	Every time.Duration
-	// Missed handles runs that were missed during an outage: "once", the default, enqueues one message for all of them, and "skip" none.
+	// Missed sets what happens to runs that were missed during an outage. "once", the default, enqueues one message for all of them. "skip"
+	// enqueues nothing.
 	Missed string
 }
 
@@ -49,7 +50,7 @@ func (s *Schedule) Pause(ctx context.Context, reason string) error {
 	return s.client.requester.do(ctx, write(http.MethodPost, withQuery(s.path("pause"), "reason", reason), nil, 0))
 }
 
-// Resume continues with the next future run. Runs that fell into the pause are dropped.
+// Resume continues with the next future run. Runs that were due during the pause are dropped.
 func (s *Schedule) Resume(ctx context.Context, reason string) error {
 	return s.client.requester.do(ctx, write(http.MethodPost, withQuery(s.path("resume"), "reason", reason), nil, 0))
 }
@@ -68,10 +69,10 @@ type ScheduleState struct {
 	TimeZone string     `json:"timeZone"`
 	EveryMs  int64      `json:"everyMs"`
 	Missed   string     `json:"missed"`
-	// State is active, paused, suspended or invalid. Error explains the last two.
+	// State is active, paused, suspended or invalid. Error says why a schedule is suspended or invalid.
 	State string `json:"state"`
 	Error string `json:"error"`
-	// Principal last set the schedule. It is empty without authentication.
+	// Principal is the authenticated identity that last set the schedule. It is empty if the service runs without authentication.
 	Principal string `json:"principal"`
 	// NextAt is nil unless the schedule is active.
 	NextAt *time.Time `json:"nextAt"`

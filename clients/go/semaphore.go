@@ -22,7 +22,7 @@ func (c *Client) Semaphores(ctx context.Context, prefix string) ([]SemaphoreStat
 type SemaphoreOptions struct {
 	// Permits is the number of permits to acquire. Default: 1.
 	Permits int
-	// Limit is the total number of permits. It creates a temporary semaphore, which exists while it has holders or waiters.
+	// Limit is the total number of permits. Setting it creates a temporary semaphore, which exists while it has holders or waiters.
 	Limit int
 	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
@@ -91,7 +91,7 @@ type SemaphoreState struct {
 	Limit     int            `json:"limit"`
 	Available int            `json:"available"`
 	Holders   []PermitHolder `json:"holders"`
-	// Waiters is empty in lists.
+	// Waiters is empty in the results of [Client.Semaphores].
 	Waiters     []PermitWaiter `json:"waiters"`
 	QueueLength int            `json:"queueLength"`
 	// Members names the permits of a pool.

@@ -43,7 +43,8 @@ func newHTTPClient(custom *http.Client) *http.Client {
 	return &client
 }
 
-// proxyUnlessLoopback adds the spellings of the local host that [http.ProxyFromEnvironment] would send to the proxy.
+// proxyUnlessLoopback is like [http.ProxyFromEnvironment], but also bypasses the proxy for other names of the local host, such as
+// "app.localhost" and "0.0.0.0".
 func proxyUnlessLoopback(request *http.Request) (*url.URL, error) {
 	host := strings.TrimSuffix(strings.ToLower(request.URL.Hostname()), ".")
 	if host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsUnspecified() {

@@ -21,7 +21,7 @@ x-instance-environment: &instance-environment
   # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
   LockService__Anonymous: "true"
   LockService__AllowedHosts: proxy
-  # Docker's default address pools. Only the proxy publishes a port.
+  # Trust the address ranges of Docker's default networks. Outside clients cannot connect directly, because only the proxy publishes a port.
   LockService__TrustedProxies: 172.16.0.0/12,192.168.0.0/16
   # Gives HAProxy time to notice that an instance is stopping.
   LockService__DrainDelayMs: "3000"
@@ -60,7 +60,8 @@ services:
     ports:
       # Reachable from this machine only.
       - "127.0.0.1:8080:8080"
-    # Only the start order, so that HAProxy can resolve the names at once. It keeps serving one shard while the other is down.
+    # This only sets the start order, so that HAProxy can resolve the instances' names at once. HAProxy does not wait for them to be
+    # healthy, and keeps serving one shard while the other is down.
     depends_on: [shard-a-1, shard-a-2, shard-b-1, shard-b-2]
 
   shard-a-1: *shard-a

@@ -73,7 +73,7 @@ export function checkDuration(name: string, ms: unknown, minimum = 0): number {
   return ms;
 }
 
-/** Rejects fields whose `number` value may already have been rounded. */
+/** Rejects fields whose `number` value is outside the safe integer range, because JavaScript may already have rounded it. */
 export function checkExactIntegers<T extends object>(fields: T): T {
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value === "number" && Number.isInteger(value) && !Number.isSafeInteger(value)) {

@@ -12,7 +12,7 @@ const POLL_MS = 30_000;
 export interface ConfigValue<T = unknown> {
   /** Parsed JSON, a string for other text types, or else a `Uint8Array`. Integers beyond the safe range of `number` are `bigint`s. */
   value: T;
-  /** Pass it as `ifMatch` to replace this version and no later one. */
+  /** Pass this tag as `ifMatch` to write only if the value has not changed since this version. */
   etag: string;
 }
 

@@ -73,7 +73,7 @@ export class Consumer<T> {
   readonly #renewer: Renewer;
   readonly #handling = new Set<Promise<void>>();
   readonly #returning = new Set<Promise<void>>();
-  /** For each ack or nack in flight, the function that starts its stopping timeout. */
+  /** Holds one function for each ack or nack in flight. Calling the function limits the remaining retries to `STOPPING_TIMEOUT_MS`. */
   readonly #settling = new Set<() => void>();
   #isStopping = false;
 
@@ -125,8 +125,8 @@ export class Consumer<T> {
   async #receive(max: number, signal: AbortSignal): Promise<void> {
     const request = this.#post("dequeue", { max, leaseMs: this.#leaseMs, owner: this.#owner });
     const onAbandoned = (replay: () => Promise<Response>) => this.#return(replay);
-    // The response does not say when the leases began, so they are counted from before the request. After a long wait that leaves too
-    // little time, so they are extended before the handlers start.
+    // The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
+    // estimate leaves too little lease time, so the leases are extended before the handlers start.
     let leasedAt = now();
     const response = await this.#requester.send({ ...request, waitMs: POLL_MS, retryForever: true, signal, onAbandoned });
     let messages = readMessages<T>(response);
@@ -157,8 +157,8 @@ export class Consumer<T> {
     let settlement = this.#post("ack", { leaseIds: [leaseId] });
     try {
       checkCompleted("The handler", await this.#handler(message, lease));
-      // A handler may react to its aborted signal by returning early. The service would still accept an ack during the lease's margin,
-      // and the unfinished message would be lost.
+      // A handler may react to its aborted signal by returning early. The signal is aborted shortly before the lease expires, so the
+      // service would still accept an ack and delete the unfinished message.
       lease.check();
     } catch (error) {
       void this.#report(error, message);

@@ -42,8 +42,8 @@ export class Elections {
    * Waits to become the leader and runs `task`. If leadership is lost, aborts the task's signal, waits for the task to stop, and campaigns
    * again. It keeps campaigning through outages.
    *
-   * If the task returns or throws while it is the leader, the client resigns and passes on the result or error. Aborting `options.signal`
-   * stops the task, resigns, and resolves with `undefined`.
+   * If the task returns or throws while this client is the leader, the client resigns and passes on the result or error. Aborting
+   * `options.signal` stops the task and resigns, and the call then resolves with `undefined`.
    */
   async runWhileLeader<T>(name: string, task: LeaderTask<T>, options: Omit<CampaignOptions, "waitMs"> = {}): Promise<T | undefined> {
     checkCallback("task", task);

@@ -50,7 +50,10 @@ export class Groups {
     });
   }
 
-  /** Returns the members. Waits up to `waitMs` until the group has at least `members` members, or a generation later than `after`. */
+  /**
+   * Returns the members. With `members`, first waits up to `waitMs` until the group has at least that many. With `after`, first waits up to
+   * `waitMs` for a later generation, that is, for a change of membership.
+   */
   async get(
     name: string,
     options: { members?: number; after?: number; waitMs?: number; signal?: AbortSignal } = {},

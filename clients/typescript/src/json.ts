@@ -1,5 +1,5 @@
-// JSON without silent data loss. Node.js 20 cannot parse or serialize 64-bit integers, so they pass through the built-in
-// functions as strings with a random prefix.
+// JSON without silent data loss. The built-in JSON functions of Node.js 20 cannot handle 64-bit integers. This module therefore disguises
+// such an integer as a string with a random prefix while the built-in function runs.
 
 import { typeName } from "./arguments.js";
 

@@ -104,7 +104,7 @@ export class LeaseManager implements LeaseOperations {
     return this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
   }
 
-  /** Stops renewing a lease that another successful request of its holder has released. */
+  /** Stops renewing a lease that its holder has ended with another request, such as a resignation or a transaction. */
   forget(lease: Lease): void {
     lease.confirmReleased();
     this.#renewer.remove(lease);
@@ -189,8 +189,8 @@ export class LeaseManager implements LeaseOperations {
   }
 
   /**
-   * Releases a lease that the application never received. `reopenPath` is given for a lock with a minimum hold time, which a plain release
-   * would leave in force.
+   * Releases a lease that the application never received. `reopenPath` is given for a lock with a minimum hold time. A plain release would
+   * keep such a lock unavailable until that time has passed, whereas reopening frees it at once.
    */
   async #releaseUnused(leaseId: string, ttlMs: number, reopenPath: string | undefined): Promise<void> {
     if (reopenPath === undefined) {
@@ -219,7 +219,7 @@ export class LeaseManager implements LeaseOperations {
         idempotent: true,
         retryTooManyRequests: true,
       });
-      // A retry also reports the lease as lost if the first attempt released it.
+      // If the release was retried, "lost" may only mean that the first attempt already released the lease.
       return response.mayBeDuplicate || !readJson<Schemas["ReleaseLeasesReply"]>(response).lost.includes(leaseId);
     } catch {
       // The lease will expire. The holder's work is complete, so this is not an error.

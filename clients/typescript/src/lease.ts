@@ -31,8 +31,8 @@ export interface LeaseOperations {
 /**
  * A held lock, semaphore permit, leadership or group membership. The client renews it in the background until it is released.
  *
- * Its TTL is counted from when the request that granted or renewed it was sent, so the lease ends here before the service expires it.
- * A lost lease stays lost, even if a late renewal succeeds.
+ * The client counts the TTL from when it sent the request that granted or renewed the lease, so the client considers the lease lost before
+ * the service expires it. A lost lease stays lost, even if a late renewal succeeds.
  */
 export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   readonly #controller = new AbortController();
@@ -119,7 +119,10 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     return this.#releasing;
   }
 
-  /** Releases the lease. Throws `LeaseLost` if it was lost before the block ended, unless `check()` has already thrown that. */
+  /**
+   * Releases the lease at the end of an `await using` block. Throws `LeaseLost` if the lease was lost before the block ended, unless
+   * `check()` has already reported the loss.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
     if (this.wasLost && !this.#lossReported) {
@@ -164,7 +167,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     this.#expireNow();
   }
 
-  /** Records a release that the service has confirmed. A concurrent renewal may have mistaken it for a loss. @internal */
+  /** Records a confirmed release. A concurrent renewal may have found the lease gone and wrongly marked it as lost. @internal */
   confirmReleased(): void {
     this.#state = "released";
     this.#expireNow();

@@ -45,7 +45,8 @@ export class Once {
 
     return this.#leases.run(lease, async () => {
       const value = checkCompleted("compute", await compute(lease));
-      // After either signal, `compute` may have returned early with a partial value, which the service could still accept.
+      // If the lease was lost or the caller cancelled, `compute` may have returned early with a partial value. The service could still
+      // accept that value, so check both conditions before storing it.
       lease.check();
       signal?.throwIfAborted();
       await this.#leases.sendAsHolder(lease, { method: "PUT", path, body: { value, ttlMs } });

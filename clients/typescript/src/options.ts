@@ -19,7 +19,10 @@ export interface ClientOptions {
   retryTimeoutMs?: number;
   /** How long an attempt may go without sending or receiving data, in addition to its `waitMs`. Default: 5,000. */
   attemptTimeoutMs?: number;
-  /** Whether calls without a `waitMs` also retry status 429 after `Retry-After`. Waiting calls always do. Default: false. */
+  /**
+   * Whether calls without a `waitMs` are retried after status 429, once `Retry-After` has passed. Calls with a `waitMs` are always retried.
+   * Default: false.
+   */
   retryTooManyRequests?: boolean;
   /** The name that others see as the holder of a lock, as a candidate or as a group member. Default: `host:pid`. */
   owner?: string | undefined;

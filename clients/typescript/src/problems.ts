@@ -66,7 +66,7 @@ export function isWaitTimeout({ code, retryAfterMs = 0 }: Schemas["Problem"], wa
   switch (code) {
     case "rate-limited":
       return retryAfterMs < remainingMs && retryAfterMs > 0;
-    // Before the end of the wait, these mean something else, for example that the barrier was broken.
+    // These codes mean a timeout only if the whole wait has elapsed. Earlier, they report a real failure, such as a broken barrier.
     case "barrier-incomplete":
     case "counter-out-of-range":
     case "not-found":
@@ -89,6 +89,6 @@ export function parseProblem(response: HttpResponse, body: Uint8Array): Schemas[
     problem.retryAfterMs ??= retryAfterSeconds * 1000;
   }
 
-  // `lost` contains lease ids, and errors end up in logs.
+  // Remove the field `lost`: it contains lease ids, which are secrets, and errors are often logged.
   return hideField(problem, "lost");
 }

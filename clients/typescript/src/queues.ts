@@ -9,7 +9,10 @@ import type { Requester } from "./requester.js";
 
 export type EnqueueOptions = Omit<Schemas["NewMessage"], "body">;
 
-/** Work queues with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. */
+/**
+ * Work queues with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. After
+ * `maxDeliveries` failed deliveries (16 by default), the message becomes a dead letter and is no longer delivered.
+ */
 export class Queues {
   readonly #requester: Requester;
   readonly #leases: LeaseManager;
@@ -129,7 +132,10 @@ export class Queues {
     await this.#requester.send({ method: "DELETE", path: messagePath(name, messageId), query: checkOptions(options, ["force", "reason"]) });
   }
 
-  /** Moves dead letters back into the queue and returns their number: all of them, the oldest `max`, or those in `messageIds`. */
+  /**
+   * Moves dead letters back into the queue and returns how many were moved. By default it moves all of them. `max` selects only that many
+   * of the oldest, and `messageIds` selects specific messages.
+   */
   async redrive(name: string, options: Schemas["RedriveRequest"] & { reason?: string } = {}): Promise<number> {
     const { reason, ...body } = checkFields(options, REDRIVE);
     return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, reason)).redriven;

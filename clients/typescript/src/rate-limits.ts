@@ -32,7 +32,10 @@ export class RateLimits {
     return reply.limits;
   }
 
-  /** Refunds unused units. Call it in the window in which they were taken; later it would refund what other clients have consumed. */
+  /**
+   * Refunds unused units. Call it in the same window in which the units were taken. In a later window, it would refund units that other
+   * clients have consumed.
+   */
   async giveBack(name: string, cost = 1): Promise<void> {
     await this.#requester.send({ method: "POST", path: resourcePath("rate-limits", name, "give-back"), body: { cost } });
   }

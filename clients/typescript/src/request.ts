@@ -14,10 +14,10 @@ export interface Request {
   headers?: Record<string, string>;
   /** How long the service may delay its response; may be `Infinity`. It is added to the body, or to the query of a GET. */
   waitMs?: number | null | undefined;
-  /** Puts `waitMs` into the body, where that is not a top-level field. */
+  /** Puts `waitMs` into the body, for requests in which `waitMs` is not a top-level field. */
   bodyWithWait?: (waitMs: number) => unknown;
   signal?: AbortSignal | undefined;
-  /** Set for writes that are safe to apply twice. They need no idempotency key, which saves the service a record. */
+  /** Set for writes that are safe to apply twice. They are sent without an idempotency key, so the service stores no record of them. */
   idempotent?: boolean;
   /** Retry status 429 even though the request does not wait. */
   retryTooManyRequests?: boolean;

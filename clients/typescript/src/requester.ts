@@ -11,22 +11,28 @@ import { Attempt, type HttpRequest, loadTransport, MIN_UPLOAD_BYTES_PER_MS, type
 const FIRST_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
 
-/** The last attempt gets at least this long. Cutting it shorter would needlessly make the outcome of a write unknown. */
+/** The minimum timeout of an attempt, even at the deadline. Aborting a write sooner would needlessly leave its outcome unknown. */
 const MIN_ATTEMPT_MS = 1_000;
 
 /**
- * A hung instance is indistinguishable from one that keeps a waiter waiting, and proxies close silent connections. A waiting request is
- * therefore resent after this many attempt timeouts (60 s by default). Its idempotency key preserves its queue position.
+ * While a request waits, the client cannot tell a hung instance from a healthy one, and proxies close silent connections. A waiting request
+ * is therefore resent after this many attempt timeouts (60 s by default). Its idempotency key preserves its queue position.
  */
 const MAX_ATTEMPT_TIMEOUTS = 12;
 
 /** The longest wait under one idempotency key. The service keeps a key for 10 minutes, which must also cover the retries. */
 const MAX_ROUND_MS = 540_000;
 
-/** How long after the deadline the last attempt may still be sent, and how long it may then take to arrive. */
+/**
+ * A margin that the idempotency record's retention includes twice: the last attempt may be sent this long after the deadline, and may take
+ * this long again to reach the service.
+ */
 const RETRY_MARGIN_MS = 5_000;
 
-/** Every server accepts an `Idempotency-Retention` in this range of seconds. Its default is at least the upper end. */
+/**
+ * Every server accepts an `Idempotency-Retention` header in this range of seconds. Without the header, a server keeps the idempotency
+ * record for at least the maximum of this range.
+ */
 const MIN_RETENTION = 30;
 const MAX_RETENTION = 600;
 
@@ -148,7 +154,7 @@ export class Requester {
     await sleep(Math.min(delayMs, maxMs), signal);
   }
 
-  /** Switches to the next instance. Concurrent calls that fail at the same instance advance by one instance in total. */
+  /** Switches to the next instance. If several concurrent calls fail at the same instance, only the first of them switches. */
   failOver(from = this.#baseUrl): void {
     if (this.#baseUrl === from) {
       this.#urlIndex = (this.#urlIndex + 1) % this.#settings.urls.length;
@@ -198,7 +204,8 @@ export class Requester {
       const waitedInFull = () => now() - startedAt >= roundMs - MAX_BACKOFF_MS;
       try {
         const response = await this.#sendRound(request, roundMs);
-        // A read that waited in full has probably timed out. If its condition is met after all, the next round returns at once.
+        // A read that used its whole wait has probably timed out, so start another round. If the awaited condition was in fact met, that
+        // round returns at once.
         const isEmpty = request.isEmpty?.(response) ?? (!isWrite(request) && waitedInFull());
         if (isLastRound || !isEmpty) {
           return response;
@@ -207,7 +214,7 @@ export class Requester {
         await sleep(waitedInFull() ? 0 : MAX_BACKOFF_MS, request.signal);
       } catch (error) {
         if (!(error instanceof ServiceError) || (isLastRound && !request.retryForever)) {
-          // Unavailable promises that nothing was applied, which must also hold for the earlier rounds.
+          // Unavailable tells the caller that nothing was applied. If an earlier round may have been applied, throw its error instead.
           throw error instanceof Unavailable ? (unknown ?? error) : error;
         }
 
@@ -220,7 +227,8 @@ export class Requester {
         } else if (!isWaitTimeout(error.problem, waitedInFull(), deadline - now())) {
           await this.backOff(request.path, error, request.signal, deadline - now());
         } else if (!waitedInFull()) {
-          // The service rejects a wait at once if it knows that the round is too short, for example because of a minimum hold time.
+          // The service rejects a request at once if it cannot succeed within this round, for example because of a minimum hold time. Pause
+          // before the next round to avoid a busy loop.
           await sleep(Math.max(MAX_BACKOFF_MS, (error.problem.retryAfterMs ?? 0) - MAX_ROUND_MS), request.signal);
         }
       }

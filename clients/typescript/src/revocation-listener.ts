@@ -10,8 +10,8 @@ const OPEN_DELAY_MS = 1_000;
 const REJECTED_DELAY_MS = 300_000;
 
 /**
- * Listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event does not end a lease by
- * itself: it triggers a renewal, whose response decides.
+ * Listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event only triggers a renewal. The
+ * renewal's response determines whether the lease is lost.
  */
 export class RevocationListener {
   readonly #requester: Requester;

@@ -35,7 +35,7 @@ export class Schedules {
     return this.#requester.json({ method: "POST", path: resourcePath("schedules", name, "pause"), query: { reason } });
   }
 
-  /** Continues with the next future run. Runs that fell into the pause are dropped. */
+  /** Continues with the next future run. Runs that were due during the pause are dropped. */
   async resume(name: string, reason?: string): Promise<Schemas["ScheduleReply"]> {
     return this.#requester.json({ method: "POST", path: resourcePath("schedules", name, "resume"), query: { reason } });
   }

@@ -1,7 +1,7 @@
 import { MAX_TIMER_MS, onAbort } from "./clock.js";
 import { isNode } from "./environment.js";
 
-/** The slowest upload that is assumed for data whose progress the client cannot observe: 32 KiB/s. */
+/** The upload rate that the client assumes when it cannot observe an upload's progress: 32 KiB/s. */
 export const MIN_UPLOAD_BYTES_PER_MS = 32.768;
 
 export interface HttpRequest {
@@ -94,7 +94,7 @@ export class Attempt {
   }
 }
 
-/** Uses `node:http` in Node.js, whose `fetch` ignores proxy variables and reports no upload progress, and `fetch` everywhere else. */
+/** Uses `node:http` in Node.js and `fetch` elsewhere. The `fetch` of Node.js ignores proxy variables and reports no upload progress. */
 export async function loadTransport(customFetch: typeof fetch | undefined): Promise<Transport> {
   if (isNode && !customFetch) {
     return (await import("./node-transport.js")).createNodeTransport();

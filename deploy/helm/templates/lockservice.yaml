@@ -25,7 +25,7 @@ spec:
       securityContext:
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
-      # The spread constraints ignore nodes without a zone label. Anti-affinity spreads the pods on such nodes too.
+      # The topology spread constraints ignore nodes without a zone label. This anti-affinity rule spreads the pods across such nodes too.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

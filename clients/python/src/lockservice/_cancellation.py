@@ -23,7 +23,8 @@ class CancelToken:
         self._callbacks: set[Callable[[], object]] = set()
 
     def cancel(self) -> None:
-        # The flag is set before the callbacks are copied, and on_cancel() does the reverse. No callback can be missed.
+        # This method sets the flag and then copies the callbacks. on_cancel() adds its callback and then reads the
+        # flag. However the two interleave, at least one of them calls the callback.
         self.is_cancelled = True
         for callback in self._callbacks.copy():
             callback()
@@ -53,8 +54,8 @@ class CancelToken:
     def linked_to(self, stop: threading.Event | None) -> Iterator[None]:
         """Cancels the token when ``stop`` is set during the block.
 
-        A helper thread waits for the event. If the main thread did, a signal handler that calls ``stop.set()`` could
-        deadlock on the event's internal lock.
+        A helper thread waits for the event. If the main thread waited for it, a signal handler that calls
+        ``stop.set()`` could deadlock on the event's internal lock.
         """
         finished = False
 

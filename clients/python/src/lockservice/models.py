@@ -143,7 +143,7 @@ class Assignment:
     assigned: list[Partition]
     """The partitions to work on while the membership is held."""
     revoked: list[Partition]
-    """Stop working on these and pass them as ``released`` in the next call. Only then are they reassigned."""
+    """Partitions to stop working on. They are reassigned only after you pass them as ``released`` in a later call."""
     sync_after: Seconds
     """Request the assignment again within this time."""
 
@@ -310,7 +310,7 @@ class ScheduleState:
     """The message with the field names of the HTTP API."""
     missed: str
     state: str
-    """``active``, ``paused``, ``suspended`` or ``invalid``. ``error`` explains the last two."""
+    """``active``, ``paused``, ``suspended`` or ``invalid``. ``error`` says why a schedule is suspended or invalid."""
     next_at: datetime | None
     skipped_runs: int
     last_at: datetime | None

@@ -37,7 +37,7 @@ export function audit(page, query) {
     if (!trail.items) return loading();
     return [
       trail.items.length === 0 ? empty('No matching entries.') : log('Audit', merged(trail.items).map(entry)),
-      h('p', { class: 'about' }, 'Recent entries from the memory of this instance. The log output of all instances has the full history.'),
+      h('p', { class: 'about' }, 'Recent entries from this instance’s memory. For older entries and other instances, see each instance’s log or audit file.'),
     ];
   }
 

@@ -41,7 +41,7 @@ export const barriers = {
     text: 'Open…', needsAdmin: true, danger: true, run: () => change({
       title: `Open “${name}”?`,
       text: one.participants.length === 0 ? 'No participant is waiting.'
-        : `${counted(one.participants.length, 'participant continues', 'participants continue')} without the missing ${count(one.parties - one.participants.length)}, whose work may be unfinished.`,
+        : `${counted(one.participants.length, 'participant continues', 'participants continue')} without the missing ${counted(one.parties - one.participants.length, 'participant')}, whose work may be unfinished.`,
       fields: [reason], button: 'Open barrier', danger: true,
       run: (query, send) => send('POST', `${pathOf('barriers', name)}/open`, { query }),
     }),

@@ -75,7 +75,7 @@ const bodyOf = async (name, version) => (await request('GET', pathOf('config', n
 async function restore(name, one, { version }) {
   await change({
     title: `Restore version ${version} of “${name}”?`,
-    text: 'Its value is written as a new version, with these changes:',
+    text: 'The value of that version is saved as a new version. It differs from the current value as follows:',
     details: isText(one) && differences(compare(one.text, await bodyOf(name, version))),
     fields: [reason],
     button: `Restore version ${version}`,

@@ -28,7 +28,7 @@ export const line = number => number > 0 ? [[counted(number, 'waiter'), 'waits']
 
 export const locks = {
   path: 'locks', title: 'Locks', one: 'lock',
-  about: 'Locks that are held, or in their lock delay or minimum hold.',
+  about: 'Locks that are held, or that have no holder but cannot be acquired yet (lock delay or minimum hold time).',
   none: 'No locks are held.',
   hasTimes: true,
   head: ['Holder', 'Time', 'Held for', 'Waiters'],
@@ -64,8 +64,8 @@ export const locks = {
   actions: (lock, name) => [{
     text: 'Force-release…', danger: true, needsAdmin: true, run: () => change({
       title: `Force-release “${name}”?`,
-      text: !lock.held ? 'The lock is free now. A client that holds it when you confirm loses it.'
-        : `${lock.holders.map(holder => holder.owner).join(', ')} loses the lock immediately, but may keep working until it notices. ${next(lock)}`,
+      text: !lock.held ? 'The lock is free now. If a client acquires it before you confirm, that client loses the lock.'
+        : `The lock is taken from ${lock.holders.map(holder => holder.owner).join(', ')} immediately. A holder may keep working until it notices. ${next(lock)}`,
       fields: [reason], button: 'Force-release lock', danger: true,
       run: (query, send) => send('DELETE', pathOf('locks', name), { query }),
     }),

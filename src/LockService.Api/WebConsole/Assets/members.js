@@ -52,7 +52,7 @@ export const groups = {
   actions: (one, name) => one.members.length > 0 ? [{
     text: 'Remove member…', needsAdmin: true, danger: true, run: () => change({
       title: `Remove a member of “${name}”?`,
-      text: 'Its partitions are reassigned immediately, but it may keep working on them until it notices. It can join again.',
+      text: 'The member’s partitions are reassigned immediately, but the member may keep working on them until it notices the removal. It can join again.',
       fields: [{ name: 'member', label: 'Member', options: Object.fromEntries(one.members.map(({ member }) => [member, member])) }, reason],
       button: 'Remove member', danger: true,
       run: (query, send) => send('DELETE', pathOf('groups', name), { query }),

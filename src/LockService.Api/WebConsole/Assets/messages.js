@@ -77,7 +77,7 @@ async function open(queue, id, page, changed) {
       return;
     }
 
-    show(content, h('h2', { id: 'message-title' }, 'Message'), message ? describe(message) : empty('The message has been acknowledged or deleted.'),
+    show(content, h('h2', { id: 'message-title' }, 'Message'), message ? describe(message) : empty('The message no longer exists. It was acknowledged or deleted, or it expired.'),
       h('div', { class: 'buttons' }, message && actions(message), close()));
   }
 
@@ -101,7 +101,7 @@ async function open(queue, id, page, changed) {
     return [
       h('button', { type: 'button', class: 'danger quiet', onclick: () => confirm({
         title: 'Delete this message?',
-        text: isLeased ? 'A consumer is processing it, and will notice only when it acknowledges or extends the lease.' : 'This cannot be undone.',
+        text: isLeased ? 'A consumer is processing this message. The consumer will notice the deletion only when it acknowledges the message or extends the lease.' : 'This cannot be undone.',
         fields: [reason], button: 'Delete message', danger: true,
         run: (query, send) => send('DELETE', path, { query: { ...query, force: isLeased || null } }),
       }) }, 'Delete…'),

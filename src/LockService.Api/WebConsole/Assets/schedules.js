@@ -50,7 +50,7 @@ export const schedules = {
   actions: (one, name) => [
     { text: 'Edit…', needsAdmin: true, run: () => set(one) },
     one.state === 'paused'
-      ? transition(name, 'Resume', 'The schedule continues with its next run. Runs during the pause are dropped.')
+      ? transition(name, 'Resume', 'The schedule continues with its next run. Runs that were due during the pause are dropped.')
       : transition(name, 'Pause', 'The schedule enqueues nothing until it is resumed.'),
     {
       text: 'Delete…', needsAdmin: true, danger: true, run: () => change({

@@ -38,7 +38,7 @@ export const semaphores = {
     {
       text: 'Resize…', needsAdmin: true, run: () => change({
         title: `Resize “${name}”`,
-        text: 'Current holders keep their permits. If more are in use than the new limit allows, none is granted until enough are released.',
+        text: 'Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released.',
         fields: [one.members
           ? { name: 'members', label: 'Members', rows: 6, value: one.members.join('\n'), required: true, hint: 'One per line.' }
           : { name: 'limit', label: 'Permits', type: 'number', min: 1, value: one.limit, required: true }, reason],

@@ -53,7 +53,7 @@ export function longest(seen, most) {
   return h('ol', { class: 'lanes', vars: scale.vars }, firsts.map(wait => h('li', { key: `${wait.waiter} ${wait.lock} ${wait.blocker}`, class: 'waiter' },
     h('span', { class: 'who' }, link('locks', wait.lock)),
     track(waited(scale, seen.ageOf(wait))),
-    h('span', { class: 'about' }, truncated(wait.waiter), ` waiting for ${duration(seen.ageOf(wait))}, held by `, truncated(wait.blocker)))));
+    h('span', { class: 'about' }, truncated(wait.waiter), ` has waited ${duration(seen.ageOf(wait))}; `, truncated(wait.blocker), ' holds the lock'))));
 }
 
 /** A deadlock warning with links to the locks in the cycle. */

@@ -35,19 +35,24 @@ from .session import AsyncSession
 T = TypeVar("T")
 
 Delimiter = Literal["/"] | None
-"""``"/"`` lists one level of the names, like a directory. The listing's ``prefixes`` holds the deeper levels."""
+"""``"/"`` lists only one level of the name hierarchy, like a directory listing.
+
+The listing's ``prefixes`` then holds the name prefixes one level down, like subdirectories.
+"""
 
 
 class AsyncClient:
     """A client for LockService. Create one and share it within the program. It can be created before a fork.
 
-    Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``, and lasts through
-    outages. Any call can raise ``Unavailable`` (it was not applied) or ``OutcomeUnknown`` (it may have been applied).
+    Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``. A waiting call keeps
+    retrying during an outage until its ``wait`` has elapsed. Any call can raise ``Unavailable`` (the call was not
+    applied) or ``OutcomeUnknown`` (the call may have been applied).
 
     Args:
         url: The base URL, which may have a path, or a list of instances to fail over between. The default is
             ``LOCKSERVICE_URL``, or else ``http://127.0.0.1:8080``.
-        key: The API key. The default is ``LOCKSERVICE_KEY``, or the first line of the file ``LOCKSERVICE_KEY_FILE``.
+        key: The API key. The default is ``LOCKSERVICE_KEY``. If that variable is not set, the key is the first line of
+            the file named by ``LOCKSERVICE_KEY_FILE``.
         owner: The name under which other clients see this holder. The default is ``hostname:pid``.
         retry_timeout: How long a call is retried while the service is unavailable or overloaded.
         tls: A context for a private certificate authority or for client certificates.
@@ -104,7 +109,7 @@ class AsyncClient:
             priority: 0 (the default) to 9. Waiters with a higher priority are served first.
             lock_delay: How long the lock stays unavailable after its lease has expired without a release.
             max_hold: The time after which the lease ends despite renewals.
-            min_hold: The time after the grant for which the lock stays unavailable, even if it is released.
+            min_hold: How long the lock stays unavailable, counted from the grant, even if it is released earlier.
             metadata: Shown to other clients together with the owner.
         """
         options = fields(mode=mode, priority=priority, metadata=metadata)
@@ -210,7 +215,10 @@ class AsyncClient:
         return AsyncGroup(self._session, name, ttl, None, fields(member=member, data=data, weight=weight))
 
     def once(self, key: str, *, ttl: Duration = 30, wait: Duration = 10) -> AsyncOnce:
-        """Returns a handle for a value that one client computes, under a lease of ``ttl``, while the others wait."""
+        """Returns a handle for a cached value that one client computes while the other clients wait.
+
+        ``ttl`` is the TTL of the lease that the computing client holds.
+        """
         return AsyncOnce(self._session, key, ttl, wait, {})
 
     def barrier(self, name: str) -> AsyncBarrier:
@@ -249,8 +257,9 @@ class AsyncClient:
     ) -> AsyncRateLimit:
         """Returns a handle for a rate limit.
 
-        It allows ``limit`` per ``window`` with at most ``burst`` at once, or ``limit`` per calendar ``period`` in the
-        IANA ``time_zone``.
+        Pass either ``window`` or ``period``. With ``window``, the rate limit allows ``limit`` units per window, and at
+        most ``burst`` units at once. With ``period``, it allows ``limit`` units per calendar day or month in the IANA
+        ``time_zone``.
         """
         options = fields(limit=limit, burst=burst, period=period, time_zone=time_zone)
         return AsyncRateLimit(self._session, name, {**options, **duration_fields(window=window)})
@@ -277,7 +286,7 @@ class AsyncClient:
         conditions: Sequence[Mapping[str, Any]] = (),
         otherwise: Sequence[Mapping[str, Any]] = (),
     ) -> models.TransactionResult:
-        """Atomically applies the operations ``then`` if all ``conditions`` hold, and else those in ``otherwise``.
+        """Runs an atomic transaction: applies ``then`` if all ``conditions`` hold, and ``otherwise`` if any fails.
 
         Conditions and operations have the fields of the HTTP API, such as ``{"increment": {"counter": "orders"}}``.
         """

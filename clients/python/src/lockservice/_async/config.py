@@ -42,8 +42,8 @@ class AsyncConfig(AsyncResource):
     ) -> ConfigState:
         """Stores ``bytes`` unchanged, and any other value as JSON.
 
-        Raises ``PreconditionFailed`` if the current ETag is not ``etag``, or with ``is_new`` if the key exists. With
-        ``lease_id``, the key is deleted when that lease ends.
+        Raises ``PreconditionFailed`` if ``etag`` is given and is not the current ETag, or if ``is_new`` is true and the
+        key already exists. With ``lease_id``, the key is deleted when that lease ends.
         """
         request = keyed_request("PUT", self._path(comment=comment, leaseId=lease_id), if_match=etag, is_new=is_new)
         if isinstance(value, bytes):

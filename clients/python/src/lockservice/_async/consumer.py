@@ -23,12 +23,12 @@ class AsyncConsumer:
         self._running: set[asyncio.Task[None]] = set()
         self._interrupt = TaskInterrupt()
         self._abort: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Cancelled when the handlers are cancelled. It never gets a result."""
+        """A future that is only used as a flag: it is cancelled when the handlers are cancelled."""
         self._fatal: BaseException | None = None
 
     async def run(self, stop: asyncio.Event | None) -> None:
-        # Code that cancels all tasks, as asyncio.run does on exit, reaches the handlers without going through _drain.
-        # It cancels this task too, which cancels the future before any handler resumes.
+        # Code that cancels all tasks, as asyncio.run does on exit, cancels the handlers without calling _drain. This
+        # sentinel task detects that case: it is cancelled too, and it cancels _abort before any handler resumes.
         sentinel = asyncio.create_task(asyncio.wait_for(self._abort, None))
         try:
             with self._interrupt, on_stop(stop, self._interrupt.trigger):

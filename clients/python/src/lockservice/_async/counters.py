@@ -44,7 +44,8 @@ class AsyncCounter(AsyncResource):
     ) -> CounterState:
         """Sets the value.
 
-        Raises ``PreconditionFailed`` if the current version is not ``version``, or with ``is_new`` if it exists.
+        Raises ``PreconditionFailed`` if ``version`` is given and is not the current version, or if ``is_new`` is true
+        and the counter already exists.
         """
         etag = None if version is None else f'"{version}"'
         request = keyed_request("PUT", self._path(reason=reason), {"value": value}, if_match=etag, is_new=is_new)

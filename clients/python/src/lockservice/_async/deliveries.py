@@ -1,4 +1,4 @@
-"""Dequeues messages and settles them. ``consumer.py`` adds the concurrency."""
+"""Dequeues messages, and acks or nacks them. ``consumer.py`` runs the handlers concurrently."""
 
 from __future__ import annotations
 
@@ -52,8 +52,8 @@ class AsyncDeliveries:
             on_abandoned=functools.partial(self._keeper.undo_dequeue, self._queue._path()),
         )
         messages = [parse(Message, item) for item in response.json()["messages"]]
-        # The response does not say how long the request waited, so the leases count from when it was sent. After a
-        # long wait, little would remain of them by that count, so they are extended first.
+        # The response does not say when the leases began, so the client counts them from when it sent the request.
+        # After a long wait, that estimate leaves little lease time, so the leases are extended before they are used.
         counted_from = response.sent_at
         if messages and now() - counted_from > self._lease / 10:
             messages, counted_from = await self._extend(messages)
@@ -79,8 +79,8 @@ class AsyncDeliveries:
 
     async def settle(self, message: Message, failure: BaseException | None) -> None:
         """Acknowledges the message, or returns it to the queue if its handler raised ``failure`` or lost the lease."""
-        # A handler may react to ``message.lost`` by returning early. The service would still accept an ack during the
-        # last fifth of the lease, and the unfinished message would be lost.
+        # A handler may react to ``message.lost`` by returning early. That event is set while a fifth of the lease still
+        # remains, so the service would accept an ack and delete the unfinished message.
         if failure is None and message.lost.is_set():
             detail = "The consumer lost the message's lease before its handler finished."
             failure = LeaseLost({"code": "lease-lost", "detail": detail})
@@ -104,7 +104,7 @@ class AsyncDeliveries:
         self._stop_renewing(message)
 
     def abandon(self, message: Message) -> None:
-        """Returns the message to the queue in the background, unless it has been settled."""
+        """Returns the message to the queue in the background, unless it has already been acked or nacked."""
         if self._stop_renewing(message):
             self._keeper.return_messages(self._queue._path(), [message.lease_id])
 

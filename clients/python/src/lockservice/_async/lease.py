@@ -33,8 +33,8 @@ class AsyncLease:
     If renewals fail, the lease counts as lost before another client can be granted the resource. Call ``check()``
     before each step that needs the lease, and send ``fencing_token`` with writes to storage that can check it.
 
-    As a context manager, the lease is released at the end of the block, which raises ``LeaseLost`` if the lease was
-    lost. With asyncio, the loss also cancels the block. A forked child does not inherit the lease.
+    As a context manager, the lease is released at the end of the block. Leaving the block raises ``LeaseLost`` if the
+    lease was lost. With asyncio, the loss also cancels the block. A forked child does not inherit the lease.
     """
 
     def __init__(self, resource: AsyncResource, state: LeaseState) -> None:
@@ -74,7 +74,7 @@ class AsyncLease:
 
     @property
     def remaining(self) -> float:
-        """The seconds until the lease can expire at the earliest, if no further renewal succeeds."""
+        """The minimum number of seconds until the service expires the lease, if no further renewal succeeds."""
         return self._state.remaining
 
     def check(self) -> None:

@@ -24,7 +24,7 @@ class AsyncLockLease(AsyncLease):
     async def convert(self, mode: LockMode, *, wait: Duration = 0) -> None:
         """Downgrades the lock to shared or upgrades it to exclusive. Read ``fencing_token`` again afterwards.
 
-        An upgrade waits up to ``wait`` for the other holders to leave, and then raises ``LockHeld``.
+        An upgrade waits up to ``wait`` for the other holders to leave, and raises ``LockHeld`` if any remain.
         """
         self._check_process()
         build = self._resource._waiting_post("convert", {"leaseId": self.lease_id, "mode": mode})

@@ -13,9 +13,10 @@ from .resource import AsyncResource
 
 
 class AsyncTurn(AsyncLease):
-    """Either the finished ``value``, or, if ``is_loader`` is true, the lease under which this client computes it.
+    """The cached value, or the job of computing it.
 
-    If the loader releases the lease without publishing, the next waiter becomes the loader.
+    If ``is_loader`` is false, ``value`` is the finished value. If it is true, this client holds a lease and must
+    compute and publish the value. If it releases the lease without publishing, the next waiter becomes the loader.
     """
 
     def __init__(self, resource: AsyncResource, state: LeaseState, is_loader: bool, value: Any) -> None:
@@ -42,7 +43,10 @@ class AsyncOnce(AsyncAcquirable[AsyncTurn]):
     _timeout_code = "not-loaded"
 
     async def acquire(self) -> AsyncTurn:
-        """Returns the value or the lease to compute it. Raises ``NotLoaded`` if neither comes within ``wait``."""
+        """Returns the cached value, or a lease under which this client must compute the value.
+
+        Raises ``NotLoaded`` if another client is still computing the value after ``wait``.
+        """
         return await self._acquire()
 
     async def remove(self, *, reason: str | None = None) -> None:

@@ -80,7 +80,7 @@ def interrupt_on_loss(state: LeaseState) -> Iterator[None]:
 
 
 class TaskInterrupt:
-    """Cancels a block on request, and catches the resulting ``CancelledError``, but not one from another source."""
+    """Cancels a block on request and catches the resulting ``CancelledError``. Other cancellations propagate."""
 
     def __init__(self) -> None:
         self._task: Any = asyncio.current_task()

@@ -34,7 +34,8 @@ class AsyncSchedule(AsyncResource):
             cron: A cron expression such as ``30 2 * * *``. Pass either this or ``every``.
             time_zone: The IANA time zone for ``cron``.
             every: A fixed interval.
-            missed: Whether runs that were missed during an outage are made up for with one message, or skipped.
+            missed: What happens to runs that were missed during an outage. ``once`` enqueues one message for all of
+                them, and ``skip`` enqueues nothing.
             reason: Recorded in the audit log.
         """
         new_message = message if isinstance(message, NewMessage) else NewMessage(message)
@@ -50,7 +51,7 @@ class AsyncSchedule(AsyncResource):
         return parse(ScheduleState, await self._post("pause", reason=reason))
 
     async def resume(self, *, reason: str | None = None) -> ScheduleState:
-        """Continues with the next future run. Runs that fell into the pause are dropped."""
+        """Continues with the next future run. Runs that were due during the pause are dropped."""
         return parse(ScheduleState, await self._post("resume", reason=reason))
 
     async def remove(self, *, reason: str | None = None) -> None:

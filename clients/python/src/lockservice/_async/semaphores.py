@@ -38,7 +38,10 @@ class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
     async def set(
         self, limit: int | None = None, *, members: Sequence[str] | None = None, reason: str | None = None
     ) -> SemaphoreState:
-        """Creates or changes a permanent semaphore. Pass ``members`` instead of ``limit`` for a pool."""
+        """Creates or changes a permanent semaphore.
+
+        Pass ``members`` instead of ``limit`` to create a pool: a semaphore whose permits have names.
+        """
         return parse(SemaphoreState, await self._put(fields(limit=limit, members=members), reason=reason))
 
     async def remove(self, *, reason: str | None = None) -> None:

@@ -53,7 +53,10 @@ class Endpoints:
         return self.all[(self._current + skip) % len(self.all)]
 
     def report(self, endpoint: Endpoint, error: ServiceError) -> None:
-        """Fails over if the error concerns the instance, unless a concurrent request has already done so."""
+        """Switches to the next endpoint if the error is specific to this instance.
+
+        Does nothing if a concurrent request has already switched.
+        """
         if error.status in (0, 502, 503, 504) and self.current() is endpoint:
             self._current = (self.all.index(endpoint) + 1) % len(self.all)
 

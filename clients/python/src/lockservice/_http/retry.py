@@ -16,13 +16,19 @@ ATTEMPT_TIMEOUT = 5.0
 """Seconds of inactivity after which an attempt fails. A healthy instance responds within 3 s."""
 
 _MIN_ATTEMPT_TIMEOUT = 1.0
-"""Even the last attempt gets this long. Cutting it shorter would only make its outcome unknown."""
+"""The minimum timeout of an attempt, even at the deadline. Aborting a write sooner would leave its outcome unknown."""
 
 _RETRY_MARGIN = 5.0
-"""How long after the deadline the last attempt may be sent, and how long it may then take to arrive."""
+"""A margin in seconds that the idempotency record's retention includes twice.
+
+The last attempt may be sent this long after the deadline, and may take this long again to reach the service.
+"""
 
 _MIN_RETENTION, _MAX_RETENTION = 30, 600
-"""Every server accepts an ``Idempotency-Retention`` in this range. Its default is at least the upper end."""
+"""Every server accepts an ``Idempotency-Retention`` header in this range of seconds.
+
+Without the header, a server keeps the idempotency record for at least ``_MAX_RETENTION``.
+"""
 
 _FIRST_BACKOFF, _MAX_BACKOFF = 0.05, 1.0
 _LOG_INTERVAL = 10.0
@@ -31,8 +37,8 @@ _LOG_INTERVAL = 10.0
 class Retry:
     """Tracks the attempts of one request.
 
-    Retries end after ``timeout`` seconds, not counting the time for which the service held the request. They never end
-    before the request's wait is over.
+    Retries end after ``timeout`` seconds. Time that the request spent waiting in the service does not count. A request
+    that has a wait is retried at least until that wait has elapsed.
     """
 
     def __init__(self, request: Request, timeout: float, instances: int) -> None:

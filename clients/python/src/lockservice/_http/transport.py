@@ -88,7 +88,7 @@ class Transport(_BaseTransport):
                 current_token().sleep(delay)
 
     def send_once(self, request: Request, timeout: float = ATTEMPT_TIMEOUT, *, skip: int = 0) -> Response:
-        """Makes one attempt. ``skip`` passes over that many endpoints, because they are not responding."""
+        """Makes one attempt, at the endpoint ``skip`` positions after the current one, to avoid hung instances."""
         sent_at = now()
         with self._attempt(skip) as endpoint, self._connection(endpoint) as connection:
             response = connection.open(request, timeout)

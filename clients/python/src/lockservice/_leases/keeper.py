@@ -22,7 +22,10 @@ _MAX_LEASES_PER_REQUEST = 1000
 MAX_MESSAGES_PER_REQUEST = 100
 _MAX_CLEANUP_THREADS = 32
 _UNDO_TIMEOUT = 10.0
-"""Undoing a request only saves waiting for a lease to expire, so it may not delay the program's exit for long."""
+"""Limits how long undoing an abandoned request can delay the program's exit.
+
+The limit is short because an undo is optional: without it, the unused lease simply expires.
+"""
 _WATCH_RETRY_DELAY = 300.0
 
 
@@ -80,8 +83,8 @@ class LeaseKeeper:
     def undo_acquire(self, reopen_path: str | None, request: Request) -> None:
         """Releases the lease that an abandoned request may have been granted.
 
-        A retry with the same idempotency key and no wait returns the grant, if there is one. If there is none, the
-        service lists the waiter for another 10 s, but skips it when it grants the resource.
+        The request is resent with the same idempotency key and no wait, which returns the grant if there was one. If
+        there was no grant, the service lists the waiter for another 10 s, but skips it when it grants the resource.
         """
 
         def undo() -> None:
@@ -154,7 +157,10 @@ class LeaseKeeper:
         return future
 
     def _release_unused(self, lease: LeaseState, reopen_path: str | None) -> None:
-        """``reopen_path`` is given for a lock with a minimum hold time, which a plain release would leave in force."""
+        """``reopen_path`` is given for a lock with a minimum hold time.
+
+        A plain release would keep such a lock unavailable until that time has passed. Reopening frees it at once.
+        """
         if reopen_path is None:
             self._release([lease])
         else:
@@ -168,7 +174,7 @@ class LeaseKeeper:
         request = json_request("POST", "/v1/leases/release", {"leaseIds": [lease.lease_id for lease in leases]})
         try:
             response = self._transport.send(request, timeout=min(remaining, self._transport.retry_timeout))
-            # After a retry, "lost" may only mean that the first attempt succeeded.
+            # If the release was retried, "lost" may only mean that the first attempt already released the lease.
             revoked = [] if response.is_replay else response.json()["lost"]
         except ServiceError as error:
             _log.warning("Releasing %d leases failed, so they will expire instead: %s", len(leases), error)
@@ -188,7 +194,10 @@ class LeaseKeeper:
         return {lease["leaseId"]: lease["ttlMs"] / 1000 for lease in renewed}
 
     def _watch_revocations(self) -> None:
-        """Detects a force-release before the next scheduled renewal. The event is only a hint: a renewal decides."""
+        """Listens for revocation events, to detect a force-release before the next scheduled renewal.
+
+        An event only triggers a renewal. The renewal's response determines whether the lease is lost.
+        """
         while True:
             try:
                 for event in self._transport.events("/v1/leases/revoked", logging.DEBUG):

@@ -14,19 +14,22 @@ from .state import MAX_SLEEP, LeaseState
 _log = logging.getLogger("lockservice")
 
 Renew = Callable[[Sequence[str], int], Mapping[str, float]]
-"""Makes one attempt to renew lease ids, passing over some endpoints. Returns the seconds that each live lease lasts."""
+"""Sends one renewal request. The arguments are the lease ids and the number of endpoints to skip.
+
+The result maps the id of each renewed lease to the seconds that it lasts. Missing leases are lost.
+"""
 
 
 class Renewer:
     """Renews leases in batches and reports their loss.
 
-    A scheduler thread runs while there are leases. It starts a thread for every renewal request and repeats the request
-    every twelfth of the TTL until one succeeds, so an instance that hangs cannot delay the attempt at the next one.
-    ``AsyncClient`` uses these threads too: a blocked event loop must not cost the program its locks.
+    A scheduler thread runs while there are leases. It resends a renewal every twelfth of the TTL until one succeeds.
+    Each request runs on its own thread, so a hung instance cannot delay the attempt at the next instance.
+    ``AsyncClient`` uses these threads too, so that a blocked event loop does not make the program lose its locks.
     """
 
     def __init__(self, renew: Renew, max_batch: int, watch: Callable[[], None] | None = None) -> None:
-        """``watch`` runs on its own thread while there are leases, under a token that is cancelled afterwards."""
+        """``watch`` runs on its own thread while there are leases, and is cancelled when none remain."""
         self._renew = renew
         self._max_batch = max_batch
         self._watch = watch
@@ -56,7 +59,10 @@ class Renewer:
             self._leases.discard(lease)
 
     def renew_now(self, fencing_token: int | None) -> None:
-        """Renews the leases with this token, or all leases, to find out whether they were revoked."""
+        """Renews leases immediately, to find out whether they were revoked.
+
+        Only the leases whose fencing token is ``fencing_token`` are renewed. If it is None, all leases are renewed.
+        """
         with self._changed:
             for lease in self._leases:
                 if fencing_token in (None, lease.fencing_token):
@@ -98,7 +104,7 @@ class Renewer:
     def _renew_due(self) -> None:
         if all(lease.renew_at > now() for lease in self._leases):
             return
-        # Leases that are due soon join the batch, so that they stay together from now on.
+        # Include the leases that are due soon, so that they share one renewal request from now on.
         due = [lease for lease in self._leases if lease.renew_at - now() <= lease.ttl / 6]
         for lease in due:
             lease.renew_at = now() + lease.ttl / 12

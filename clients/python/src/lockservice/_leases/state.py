@@ -58,11 +58,11 @@ class DeadlineEvent(threading.Event):
 
 
 class LeaseState:
-    """Tracks until when no other client can be granted the resource.
+    """Tracks the earliest time at which the service could expire the lease and grant the resource to another client.
 
     The lease is counted from the moment the request that granted or renewed it was *sent*, so network delays can only
-    make the estimate too short. It counts as lost when a fifth of its TTL remains, which leaves time to stop working.
-    A lease belongs to the process that acquired it: in a forked child it is neither held nor ever released.
+    make the estimate too short. It counts as lost when a fifth of its TTL remains, which leaves time to stop working. A
+    lease belongs to the process that acquired it: a forked child neither holds nor releases the lease.
     """
 
     def __init__(self, lease_id: str, fencing_token: int, ttl: float, expires_at: float, name: str = "") -> None:
@@ -74,7 +74,7 @@ class LeaseState:
         self.renew_at = expires_at - ttl * 2 / 3
         self.is_released = False
         self.is_ending = False
-        """True while the holder's own request to end the lease is in flight. A failed renewal is then no loss."""
+        """True while the holder's request to end the lease is in flight. A rejected renewal then is not a loss."""
         self.lost = DeadlineEvent(self.time_until_lost)
         self._expires_at = expires_at
         self._pid = os.getpid()

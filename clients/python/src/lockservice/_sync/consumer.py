@@ -34,7 +34,8 @@ class Consumer:
     def run(self, stop: threading.Event | None) -> None:
         check_stop(stop)
         context = contextvars.copy_context()
-        # While all handler slots are busy, this thread does not notice the stop, so the token has to report it.
+        # While all handler slots are busy, this thread is blocked and does not notice a stop request. The cancel token
+        # therefore calls begin_stopping itself.
         reporting_stop = self._stopping.on_cancel(self._deliveries.begin_stopping)
         try:
             with reporting_stop, self._stopping.linked_to(stop), self._stopping.applied():
@@ -89,6 +90,6 @@ class Consumer:
         return None
 
     def _fail(self, error: BaseException) -> None:
-        """Stops the consumer and makes ``run`` raise the error. On this thread, ``SystemExit`` would be ignored."""
+        """Stops the consumer and makes ``run`` raise the error. A handler thread would swallow ``SystemExit``."""
         self._fatal = self._fatal or error
         self._stopping.cancel()

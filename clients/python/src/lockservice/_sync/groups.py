@@ -22,11 +22,13 @@ class Membership(Lease):
     ) -> Assignment:
         """Returns this member's share of the partitions. All members must pass the same number of ``partitions``.
 
-        ``released`` hands back revoked partitions. The call waits up to ``wait`` for a generation above ``after``.
+        In ``released``, pass the revoked partitions that this member has stopped working on, so that they can be
+        reassigned. With ``after``, the call waits up to ``wait`` for an assignment of a later generation.
         """
         returned = [fields(partition=item.partition, fencing_token=item.fencing_token) for item in released]
         body = fields(lease_id=self.lease_id, partitions=partitions, released=returned, after=after)
-        # The service may respond early so that the member checks in on time. Every response is therefore final.
+        # The service may end the wait early so that the member calls again in time. Every response is therefore
+        # returned to the caller, even if the generation has not changed.
         response = self._session.long_poll(self._resource._waiting_post("assignment", body), wait_seconds(wait))
         return parse(Assignment, response.json())
 
@@ -43,9 +45,10 @@ class Group(Acquirable[Membership], Observable):
         return self._acquire()
 
     def get(self, *, members: int | None = None, after: int | None = None, wait: Duration = 0) -> GroupState:
-        """Returns the members. Waits up to ``wait`` for a generation above ``after``, or for a number of ``members``.
+        """Returns the members, optionally after waiting up to ``wait`` for a condition.
 
-        Raises ``TooFewMembers`` if that number is not reached.
+        With ``after``, the call waits for a later generation, that is, for a change of membership. With ``members``, it
+        waits until the group has at least that many members, and raises ``TooFewMembers`` if the wait elapses.
         """
 
         def has_changed(body: Any) -> bool:

@@ -14,9 +14,10 @@ from .resource import Resource
 
 
 class Turn(Lease):
-    """Either the finished ``value``, or, if ``is_loader`` is true, the lease under which this client computes it.
+    """The cached value, or the job of computing it.
 
-    If the loader releases the lease without publishing, the next waiter becomes the loader.
+    If ``is_loader`` is false, ``value`` is the finished value. If it is true, this client holds a lease and must
+    compute and publish the value. If it releases the lease without publishing, the next waiter becomes the loader.
     """
 
     def __init__(self, resource: Resource, state: LeaseState, is_loader: bool, value: Any) -> None:
@@ -43,7 +44,10 @@ class Once(Acquirable[Turn]):
     _timeout_code = "not-loaded"
 
     def acquire(self) -> Turn:
-        """Returns the value or the lease to compute it. Raises ``NotLoaded`` if neither comes within ``wait``."""
+        """Returns the cached value, or a lease under which this client must compute the value.
+
+        Raises ``NotLoaded`` if another client is still computing the value after ``wait``.
+        """
         return self._acquire()
 
     def remove(self, *, reason: str | None = None) -> None:

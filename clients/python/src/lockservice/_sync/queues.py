@@ -20,7 +20,11 @@ from .runtime import check_callback
 
 
 class Queue(Resource):
-    """A queue. A delivered message is leased, and is delivered again unless it is acknowledged."""
+    """A work queue with at-least-once delivery.
+
+    A delivered message is leased, and is delivered again unless it is acknowledged. After ``max_deliveries`` failed
+    deliveries (16 by default), the message becomes a dead letter and is no longer delivered.
+    """
 
     _collection = "queues"
 
@@ -71,8 +75,9 @@ class Queue(Resource):
         after a crash, so handlers should be idempotent.
 
         Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
-        handlers. A second interrupt or cancellation gives up on them. If a handler calls ``sys.exit``, its message is
-        returned and this method raises ``SystemExit``. While stopping, an ack or nack is retried for at most 10 s.
+        handlers. A second interrupt or cancellation ends that wait. If a handler calls ``sys.exit``, its message is
+        returned to the queue and this method raises ``SystemExit``. While the consumer is stopping, each ack or nack is
+        retried for at most 10 s.
 
         Args:
             handler: Receives a ``Message``. With ``Client`` it runs on a thread, with asyncio in a task.
@@ -98,7 +103,10 @@ class Queue(Resource):
         return Deliveries(self, lease).dequeue(max_messages, wait_seconds(wait))
 
     def ack(self, *messages: Message) -> None:
-        """Deletes processed messages. Raises ``LeaseLost`` if a lease had expired; the others are still deleted."""
+        """Acknowledges processed messages, which deletes them.
+
+        Raises ``LeaseLost`` if the lease of any message had expired. The other messages are still deleted.
+        """
         if not messages:
             return
         lost = (self._post("ack", {"leaseIds": [message.lease_id for message in messages]}))["lost"]

@@ -39,7 +39,10 @@ class Semaphore(Acquirable[PermitLease], Observable):
     def set(
         self, limit: int | None = None, *, members: Sequence[str] | None = None, reason: str | None = None
     ) -> SemaphoreState:
-        """Creates or changes a permanent semaphore. Pass ``members`` instead of ``limit`` for a pool."""
+        """Creates or changes a permanent semaphore.
+
+        Pass ``members`` instead of ``limit`` to create a pool: a semaphore whose permits have names.
+        """
         return parse(SemaphoreState, self._put(fields(limit=limit, members=members), reason=reason))
 
     def remove(self, *, reason: str | None = None) -> None:

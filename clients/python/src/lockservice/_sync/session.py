@@ -32,8 +32,9 @@ MAX_WAIT = 600.0
 class Session:
     """Owns the connections and the background work.
 
-    Both exist once per process. A forked child has none of its parent's threads and must not use its parent's sockets,
-    so it starts afresh. Comparing process ids also covers servers that fork without running Python's fork hooks.
+    Each process has its own connections and background threads. A forked child has none of its parent's threads and
+    must not use its parent's sockets, so it creates new ones. A fork is detected by comparing process ids, which also
+    works in servers that fork without running Python's fork hooks.
     """
 
     def __init__(self, endpoints: Endpoints, owner: str | None, retry_timeout: float) -> None:
