@@ -77,7 +77,10 @@ public sealed partial class EmbeddedServer : IDisposable
         }
     }
 
-    /// <summary>Starts with a ZooKeeper version number, because clients parse it to detect which features the server has.</summary>
+    /// <summary>
+    /// The version that four-letter commands report. It begins with a ZooKeeper version number, because clients parse that number to detect
+    /// which features the server has.
+    /// </summary>
     private static string Version { get; } = $"3.9.0-LockService-embedded-{typeof(EmbeddedServer).Assembly.GetName().Version}";
 
     /// <summary>The TCP port that the server listens on, or null if it accepts only in-process connections.</summary>
@@ -93,7 +96,8 @@ public sealed partial class EmbeddedServer : IDisposable
     public Stream Connect() => new InProcessConnection(_loop.Outbox, _loop.Inbox).Client;
 
     /// <summary>
-    /// Disconnects all clients and closes the files. Znodes and the sessions of TCP clients survive until the next start.
+    /// Disconnects all clients and closes the files. With a data directory, the znodes and the sessions of TCP clients are kept, and the
+    /// next start loads them again.
     /// </summary>
     public void Dispose()
     {

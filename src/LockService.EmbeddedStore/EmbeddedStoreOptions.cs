@@ -40,7 +40,8 @@ public sealed record EmbeddedStoreOptions
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The other two thirds are for the host's own data about what is stored, for requests in flight, and for garbage between collections.
+    /// Returns a third of the available memory, rounded down to whole MiB and clamped to the range of <see cref="MaxBytes"/>. The other two
+    /// thirds are left for the hosting service's caches and indexes, for requests in flight, and for garbage between collections.
     /// </summary>
     internal static long DefaultMaxBytes(long availableBytes) =>
         Math.Clamp(availableBytes / 3 / Mebibyte * Mebibyte, Mebibyte, LargestMaxBytes);

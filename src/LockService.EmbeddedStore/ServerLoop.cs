@@ -91,7 +91,8 @@ internal sealed partial class ServerLoop : IDisposable
         {
             var core = new ServerCore(_options, _clock, store, Outbox);
 
-            // The tree exceeds MaxBytes after a restart with less memory. That is a full store, and must not be reported as a full disk.
+            // Limit the database file to four times MaxBytes, or four times the loaded tree if that is larger, as it can be after a restart
+            // with less memory. A limit based on MaxBytes alone could already be exceeded then, and would be reported as a full disk.
             map?.LimitSize((4 * Math.Max(_options.MaxBytes, core.TreeBytes)) + JournalBytes);
             PublishDiskHeadroom(core.DiskHeadroom);
             return core;

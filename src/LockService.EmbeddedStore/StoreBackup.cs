@@ -120,8 +120,8 @@ public sealed record BackupSummary(string Path, int Nodes, long Bytes)
     public IReadOnlyList<string> ForeignSchemes { get; init; } = [];
 
     /// <summary>
-    /// After a restore that found no record of earlier restores: the path of the file that should have held it. Otherwise null. If there
-    /// was an earlier restore nevertheless, the new store may issue the same fencing tokens again.
+    /// The path of the token file, in which restores record their first fencing token, if this restore found that file missing or empty.
+    /// Otherwise null. That is normal for a first restore. If an earlier restore went unrecorded, the new store may reissue its tokens.
     /// </summary>
     public string? MissingTokenFile { get; init; }
 }

@@ -15,7 +15,10 @@ public sealed class StoreDamagedException : IOException
     /// <summary>The part of the message after the path, such as "is missing".</summary>
     internal string Problem { get; }
 
-    /// <summary>SQLite presents a database and its write-ahead log as one, so damage cannot be attributed to either file.</summary>
+    /// <summary>
+    /// Creates an exception that names both the database and its write-ahead log. SQLite presents the two files as one, so it is not known
+    /// which of them is damaged.
+    /// </summary>
     internal static StoreDamagedException InDatabase(string path, string evidence) =>
         new(path, $"or its write-ahead log {Path.GetFileName(path)}-wal is damaged: {evidence}");
 }

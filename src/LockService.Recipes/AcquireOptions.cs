@@ -28,13 +28,15 @@ public sealed record AcquireOptions
 
     /// <summary>
     /// The limit on the lease's total lifetime, counted from the grant and including renewals. Default unlimited, range 500 ms to 24 h. A
-    /// longer <see cref="Ttl"/> is capped to it. An instance that has not tracked the lease before may let it last one TTL longer.
+    /// longer <see cref="Ttl"/> is capped to it. The limit can be exceeded by up to one TTL if a renewal goes through an instance that has
+    /// not tracked the lease before.
     /// </summary>
     public TimeSpan? MaxHold { get; init; }
 
     /// <summary>
     /// The id of a lease that the caller already holds on this lock. That lease is renewed for <see cref="Ttl"/> (never shortened) and
-    /// returned; there is no hold count, so one release ends it. Only the mode, the TTL and the idempotency key apply then. Default none.
+    /// returned; there is no hold count, so one release ends it. If this is set, all other options except the mode, the TTL and the
+    /// idempotency key are ignored. Default none.
     /// </summary>
     public string? LeaseId { get; init; }
 
@@ -75,7 +77,9 @@ public sealed record AcquireOptions
     /// </summary>
     public KeyedRequest? Key { get; init; }
 
-    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
+    /// <summary>
+    /// Reports whether the waiting client still responds. Default none: the client is assumed to respond until the request is cancelled.
+    /// </summary>
     public CallerLiveness? Liveness { get; init; }
 
     /// <summary>
@@ -100,7 +104,7 @@ public sealed record AcquireOptions
 
     /// <summary>
     /// Called when the request is cancelled. Returns true if the client received a response without the lease and so will not retry with
-    /// the same idempotency key. Null means that it may always retry.
+    /// the same idempotency key. If the callback is null, a retry is always considered possible.
     /// </summary>
     internal Func<bool>? IsAnswered { get; init; }
 
@@ -159,7 +163,9 @@ public abstract record AcquireResult
 
     /// <summary>The semaphore does not exist, or its limit does not fit the request. Nothing was changed.</summary>
     /// <param name="Limit">The semaphore's total number of permits; null if it does not exist.</param>
-    /// <param name="HasWaited">Whether the request fitted when it arrived, and the semaphore changed while it waited.</param>
+    /// <param name="HasWaited">
+    /// True if the request was within the limit when it arrived, and the semaphore was changed or removed while the request waited.
+    /// </param>
     internal sealed record LimitConflict(int? Limit, bool HasWaited) : AcquireResult;
 
     /// <summary>
@@ -167,7 +173,9 @@ public abstract record AcquireResult
     /// </summary>
     public sealed record ConversionConflict : AcquireResult;
 
-    /// <summary>The lock is shared with Curator or kazoo clients, whose recipes cannot change a holder's mode. Nothing was changed.</summary>
+    /// <summary>
+    /// The lock is shared with Curator or kazoo clients, whose recipes cannot change a holder's mode. Nothing was changed.
+    /// </summary>
     public sealed record ConversionUnsupported : AcquireResult;
 
     /// <summary>The lease that the request names has a different mode than the request. Nothing was changed.</summary>

@@ -41,7 +41,8 @@ public sealed class Coordination : IAsyncDisposable
     private readonly StoreLimits _limits;
 
     /// <summary>
-    /// Also holds the recipes after the container is disposed, so that a late call fails like any call during a shutdown.
+    /// The recipes by type. They are cached here so that a call after the container's disposal fails like any other call during a shutdown,
+    /// instead of failing to resolve the recipe.
     /// </summary>
     private readonly Dictionary<Type, object> _recipes;
 
@@ -68,8 +69,8 @@ public sealed class Coordination : IAsyncDisposable
         _sessions = _container.GetRequiredService<SessionKeeper>();
         _limits = _container.GetRequiredService<StoreQuotas>().Limits;
 
-        // The container disposes in reverse order of construction. Pending cleanups still need the pipelines and the clock, although
-        // they do not receive them through a constructor.
+        // The container disposes in reverse order of construction. Pending cleanups use the pipelines and the clock without receiving them
+        // through a constructor, so resolve those two first to have them disposed after the cleanups.
         _container.GetRequiredService<CommitPipelines>();
         _container.GetRequiredService<SharedClock>();
         _container.GetRequiredService<BackgroundCleanups>();
@@ -180,7 +181,10 @@ public sealed class Coordination : IAsyncDisposable
         }
     }
 
-    /// <summary>Applies the memory size, data rate and share of reloaded settings. A lower limit deletes nothing.</summary>
+    /// <summary>
+    /// Applies the quotas from reloaded settings: the memory size, the data rate and the share that one account may use. Lowering a limit
+    /// deletes no data.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public void ChangeQuotas(CoordinationOptions quotas)
     {

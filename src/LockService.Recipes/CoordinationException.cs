@@ -70,7 +70,10 @@ public sealed class QuotaExceededException : CoordinationException
     /// <summary>A sentence that says how the client can avoid the limit, or null.</summary>
     public string? Advice { get; internal init; }
 
-    /// <summary>The <see cref="StoreAccount.CurrentId"/> whose operations were rejected, out of all accounts in a batched write.</summary>
+    /// <summary>
+    /// The <see cref="StoreAccount.CurrentId"/> of the account whose operations were rejected. A batched write can contain the operations
+    /// of several accounts.
+    /// </summary>
     internal string? Account { get; init; }
 
     /// <summary>Whether the disk of the embedded store is full. <see cref="Used"/> and <see cref="Limit"/> are then 0.</summary>
@@ -102,7 +105,7 @@ public sealed class TooManyBoundKeysException(int limit)
 /// <summary>The resource's znode does not contain data that this version can read. Nothing was changed.</summary>
 public sealed class WrongKindException(string message) : CoordinationException(message)
 {
-    /// <summary>The damaged znode of a resource that consists of several; null if it is not known.</summary>
+    /// <summary>For a resource that is stored in several znodes, the znode that is unreadable; null if it is not known.</summary>
     internal string? Znode { get; init; }
 
     internal static string UnreadableData(string directory) =>

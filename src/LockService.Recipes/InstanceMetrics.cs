@@ -117,6 +117,9 @@ internal sealed class InstanceMetrics(
 
     private static Measurement<int> Names(string kind, int names) => new(names, new KeyValuePair<string, object?>("kind", kind));
 
-    /// <summary>Reports nothing before the first reading, because a zero would look like an empty store.</summary>
+    /// <summary>
+    /// Returns the value as a measurement, or no measurement until the usage has been read from ZooKeeper, because a zero would look like
+    /// an empty store.
+    /// </summary>
     private static IEnumerable<Measurement<long>> IfKnown(StoreUsage.Meter meter, long value) => meter.IsKnown ? [new(value)] : [];
 }

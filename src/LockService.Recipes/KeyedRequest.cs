@@ -41,7 +41,10 @@ public sealed class KeyedRequest
     /// <summary>Whether the result was replayed from an earlier request. Set before the result is returned.</summary>
     public bool Replayed { get; internal set; }
 
-    /// <summary>Whether the record may use the reserve of the record budget. See <see cref="WithReserve"/>.</summary>
+    /// <summary>
+    /// Whether the request's idempotency record may use the capacity that is reserved for renewals, releases and deletions. See
+    /// <see cref="WithReserve"/>.
+    /// </summary>
     internal bool MayUseReserve { get; private set; }
 
     /// <summary>The name of the record: a digest of the scope and the key.</summary>
@@ -56,7 +59,8 @@ public sealed class KeyedRequest
     internal static string ShardOf(ReadOnlySpan<byte> digest) => Convert.ToHexStringLower(digest[..1]);
 
     /// <summary>
-    /// Marks a request that renews, releases or deletes something, so that it still succeeds when the record budget rejects new work.
+    /// Marks a request that renews, releases or deletes something, so that it is still accepted when the quota for idempotency records is
+    /// exhausted for other requests.
     /// </summary>
     internal KeyedRequest WithReserve()
     {

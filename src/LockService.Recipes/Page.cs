@@ -5,7 +5,10 @@ namespace LockService.Recipes;
 /// <param name="Next">The name, or for messages the ID, after which the next page starts; null on the last page.</param>
 public sealed record Page<T>(IReadOnlyList<T> Items, string? Next)
 {
-    /// <summary>For a list of one level: the prefixes of the names below that level. Null for other lists.</summary>
+    /// <summary>
+    /// If the list is limited to one level of the slash-separated names: the prefixes under which deeper names exist, like subdirectories.
+    /// Null for other lists.
+    /// </summary>
     public IReadOnlyList<string>? Prefixes { get; init; }
 
     /// <summary>The resources within the range of this page whose stored data cannot be read. They are not among the items.</summary>

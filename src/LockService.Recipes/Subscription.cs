@@ -38,7 +38,8 @@ public sealed class Subscription<TEvent> : IDisposable
     public bool IsOver { get; private set; }
 
     /// <summary>
-    /// Filters the events. A resync event that is filtered out concerns something else and triggers no snapshot. Default: all events.
+    /// Selects the events to deliver. A resync event that is not selected does not concern this subscriber, so it triggers no snapshot.
+    /// Default: all events.
     /// </summary>
     internal Func<TEvent, bool> IsWanted { get; init; } = _ => true;
 
@@ -46,8 +47,8 @@ public sealed class Subscription<TEvent> : IDisposable
     internal Func<TEvent, bool> IsLast { get; init; } = _ => false;
 
     /// <summary>
-    /// If true, a stream cannot be resumed from a snapshot's id, and the client receives a new snapshot instead. This is needed where the
-    /// log may still deliver events that are older than the snapshot. Default false.
+    /// If true, a client that tries to resume from the id of a snapshot event receives a new snapshot instead. This is needed for feeds
+    /// whose log can still receive events that are older than the snapshot. Default false.
     /// </summary>
     internal bool EndsAtPresent { get; init; }
 

@@ -55,8 +55,8 @@ public sealed record TlsOptions
     public X509RevocationMode Revocation { get; init; } = X509RevocationMode.NoCheck;
 
     /// <summary>
-    /// Reads the certificate files once, to report configuration errors at start-up. The client itself keeps retrying, because the files
-    /// can be replaced at any time.
+    /// Reads the certificate files once and throws if one is unusable. Call it at start-up to detect configuration errors: the client does
+    /// not throw for an unusable file but keeps retrying, because the file can be replaced at any time.
     /// </summary>
     /// <exception cref="IOException">A file is missing or invalid. The message names the file and the reason.</exception>
     public void CheckFiles()

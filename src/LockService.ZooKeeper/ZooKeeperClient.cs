@@ -67,8 +67,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     /// connection. After this time its ephemeral znodes may be deleted without notice.
     /// </summary>
     /// <remarks>
-    /// The value is the send time of the newest packet that got a reply, plus the session timeout. It can be up to one tick too late if the
-    /// server crashed before it reported that packet to the leader.
+    /// The value is the send time of the newest packet that got a reply, plus the session timeout. If the connected server crashed before
+    /// it reported that packet to the leader, the session can expire up to one server tick (<c>tickTime</c>) earlier than this value.
     /// </remarks>
     public long AliveUntil => _session.AliveUntil;
 

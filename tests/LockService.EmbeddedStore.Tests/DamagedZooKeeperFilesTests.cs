@@ -43,7 +43,7 @@ public sealed class DamagedZooKeeperFilesTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(300)]
-    public void Partly_written_last_record_is_the_end_of_the_log(int padding)
+    public void Partly_written_last_record_is_ignored_and_earlier_records_are_applied(int padding)
     {
         byte[] log = CreateLog(first: 2, last: 4);
         for (int length = CreateLog(first: 2, last: 3).Length; length <= log.Length; length++)
@@ -92,7 +92,7 @@ public sealed class DamagedZooKeeperFilesTests : IDisposable
     }
 
     [Fact]
-    public void Truncated_log_before_another_log_is_rejected()
+    public void Truncated_log_is_rejected_if_a_later_log_follows_it()
     {
         File.WriteAllBytes(PathOf("log.2"), CreateLog(first: 2, last: 4)[..^10]);
         File.WriteAllBytes(PathOf("log.5"), CreateLog(first: 5, last: 7));
@@ -100,7 +100,7 @@ public sealed class DamagedZooKeeperFilesTests : IDisposable
     }
 
     [Fact]
-    public void Damaged_newest_snapshot_is_replaced_by_the_logs_only_if_they_reach_it()
+    public void Damaged_newest_snapshot_is_skipped_only_if_the_logs_cover_its_zxid()
     {
         WriteSnapshot(zxid: 6);
         TestStore.FlipBit(PathOf("snapshot.6"), 40);

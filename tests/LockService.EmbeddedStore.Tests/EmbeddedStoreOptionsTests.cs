@@ -9,6 +9,6 @@ public sealed class EmbeddedStoreOptionsTests
     [InlineData(256, 85)]
     [InlineData(24_576, 8_192)]
     [InlineData(1_000_000, 16_384)]
-    public void Default_size_is_a_third_of_the_available_memory_within_the_allowed_range(long availableMebibytes, long expectedMebibytes) =>
+    public void Default_MaxBytes_is_a_third_of_available_memory_clamped_to_its_range(long availableMebibytes, long expectedMebibytes) =>
         Assert.Equal(expectedMebibytes << 20, EmbeddedStoreOptions.DefaultMaxBytes(availableMebibytes << 20));
 }

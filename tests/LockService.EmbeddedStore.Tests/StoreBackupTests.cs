@@ -271,7 +271,7 @@ public sealed class StoreBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Snapshot_without_logs_and_truncated_or_corrupt_backup_files_are_rejected()
+    public async Task Backup_rejects_a_dataDir_without_logs_and_restore_rejects_a_damaged_backup_file()
     {
         Start(Data).Dispose();
         string snapshot = BackUp(Data).Path;
@@ -304,7 +304,7 @@ public sealed class StoreBackupTests : IDisposable
     }
 
     [Fact]
-    public void Existing_targets_and_sources_of_the_wrong_kind_are_rejected()
+    public void Backup_and_restore_reject_an_existing_target_and_an_invalid_source()
     {
         Start(Data).Dispose();
         string backup = BackUp(Data).Path;
@@ -331,7 +331,7 @@ public sealed class StoreBackupTests : IDisposable
             tokens.Add(await TokenAsync(StoreBackup.RestoreEmbedded(backup, $"{Back}{tokens.Count}").Path));
         }
 
-        // An operator adds a token that is known from elsewhere.
+        // Simulate an operator who appends a token to the file by hand. The next restore must start above that token.
         tokens.Add(1L << 50);
         await File.AppendAllTextAsync(Path.Combine(_directory, "restored-tokens"), $"{tokens[^1]}");
         tokens.Add(await TokenAsync(StoreBackup.RestoreEmbedded(older, Back).Path));

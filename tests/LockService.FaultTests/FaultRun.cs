@@ -66,8 +66,8 @@ internal sealed class FaultRun(FaultRunOptions options)
         await beating;
         if (options.Calm == TimeSpan.Zero)
         {
-            // A short run ends before JIT compilation has settled, so lease overshoot gets the allowance for faults throughout. The
-            // simulation checks the strict limit.
+            // A short run ends before JIT compilation has settled, so treat the whole run as warm-up. Leases may then expire as late as
+            // they may after a fault. The simulation checks the strict limit on late expiry.
             scheduler.Timeline.WarmedUp = _clock.GetElapsedTime(_start);
         }
 
@@ -102,7 +102,7 @@ internal sealed class FaultRun(FaultRunOptions options)
 
     private async Task StopWhenEnoughAsync(FaultCluster cluster, IReadOnlyList<IWorkload> workloads, CancellationTokenSource faults)
     {
-        // Count from here: on the embedded store, the warm-up alone can reach 200,000 operations.
+        // Count only the operations since the faults began. On the embedded store, the warm-up alone can reach 200,000 operations.
         long before = workloads.Sum(workload => workload.Operations);
         while (
             !faults.IsCancellationRequested

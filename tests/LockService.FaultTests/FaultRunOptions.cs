@@ -17,7 +17,7 @@ internal sealed record FaultRunOptions
     /// <summary>How long the workloads run at the start to warm the processes up. Default: 5 s.</summary>
     internal TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long they then run without faults, to measure normal behaviour. Default: zero.</summary>
+    /// <summary>How long the workloads run without faults after the warm-up, to measure normal behaviour. Default: zero.</summary>
     internal TimeSpan Calm { get; init; }
 
     /// <summary>

@@ -20,13 +20,18 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
     private static readonly TimeSpan s_short = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(60);
 
-    /// <summary>Enough time for <see cref="Kills"/> kills on a slow machine.</summary>
+    /// <summary>The time limit of the kill test. It is enough for <see cref="Kills"/> instance kills on a slow machine.</summary>
     private static readonly TimeSpan s_untilKilled = TimeSpan.FromMinutes(20);
 
-    /// <summary>JIT compilation in the six processes keeps two cores busy for about this long.</summary>
+    /// <summary>
+    /// The warm-up of a long run. JIT compilation in the three servers and three instances keeps two cores busy for about this long.
+    /// </summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromMinutes(3);
 
-    /// <summary>Only long runs include the embedded store. Its own test project covers crashes in the shorter tiers.</summary>
+    /// <summary>
+    /// The stores to test. Only long runs include the embedded store, because the store's own test project already covers crashes in
+    /// everyday test runs.
+    /// </summary>
     public static TheoryData<string> Stores => Number("LOCKSERVICE_FAULT_MINUTES") is null ? ["zookeeper"] : ["zookeeper", "embedded"];
 
     [Theory]
@@ -54,7 +59,10 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
         Assert.NotEmpty(report.Recoveries);
     }
 
-    /// <summary>The short run uses the same workloads, with only a few kills.</summary>
+    /// <summary>
+    /// Runs only the queue and schedule workloads, and injects only instance kills. The short fault run includes the same workloads, but
+    /// kills only a few instances.
+    /// </summary>
     [Fact]
     [Trait("Category", "Long")]
     public async Task Schedules_and_message_groups_stay_correct_over_100_instance_kills()

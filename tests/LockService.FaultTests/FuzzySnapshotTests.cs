@@ -126,7 +126,8 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
     private async Task RestartAsync(CreatedNode begun)
     {
         await _server.RestartFromSnapshotBegunAtAsync(begun.Stat!.Value.CreatedZxid);
-        // A server that is starting may accept a connection and never respond. The client then waits for a third of its session timeout.
+        // The deadline is long because a server that is starting may accept a connection and never respond. The ZooKeeper client then waits
+        // for a third of its session timeout before it tries again.
         var deadline = TimeSpan.FromMinutes(2);
         await Eventually.TrueAsync(
             "ready again",
@@ -176,7 +177,8 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
             Server = await ZooKeeperServer.StartNewAsync(
                 new ZooKeeperServerOptions
                 {
-                    // Make the server take a snapshot's starting zxid from its file name, which the tests change.
+                    // Make the server read a snapshot's starting zxid from the file name. The tests simulate a fuzzy snapshot by renaming
+                    // the file to an earlier zxid.
                     SystemProperties = new Dictionary<string, string> { ["zookeeper.serializeLastProcessedZxid.enabled"] = "false" },
                 }
             );

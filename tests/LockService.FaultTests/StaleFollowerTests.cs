@@ -12,7 +12,7 @@ namespace LockService.FaultTests;
 
 /// <summary>
 /// Checks that reads are linearizable on a stale follower. One instance is connected to the leader, and another to a follower whose
-/// replication is stalled. The second must see every write that the first has acknowledged.
+/// replication is stalled. The instance on the follower must see every write that the instance on the leader has acknowledged.
 /// </summary>
 [Collection(nameof(ClusterProbe))]
 [Trait("Category", "Integration")]
@@ -163,7 +163,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         }
     }
 
-    /// <summary>Sends an idempotency key, so that a write whose outcome is unknown can be retried.</summary>
+    /// <summary>Sends a POST with an idempotency key, so that it can safely be retried if its outcome is unknown.</summary>
     private static Task<JsonElement> PostAsync(Instance instance, string path, object body)
     {
         string key = Guid.NewGuid().ToString();
@@ -182,8 +182,8 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         SendAsync(() => instance.Http.GetAsync(new Uri(path, UriKind.Relative)));
 
     /// <summary>
-    /// Retries a 503 or 504. On a loaded machine a request can miss its deadline, and these are then the correct responses: neither returns
-    /// stale state.
+    /// Sends a request, retries it on 503 or 504, and asserts that it finally succeeds. On a loaded machine a request can miss its
+    /// deadline. Those two statuses are then correct, because neither exposes stale state.
     /// </summary>
     private static async Task<JsonElement> SendAsync(Func<Task<HttpResponseMessage>> send)
     {

@@ -27,7 +27,7 @@ public enum Loss
 }
 
 /// <summary>Runs a test once for each of several loss cases, concurrently.</summary>
-/// <param name="test">Receives the loss, and the number of versions after which the commit pipeline's sequence znode is replaced.</param>
+/// <param name="test">The test. It receives the loss, and the number of batches after which a sequence znode is replaced.</param>
 public delegate Task LossRunner(Func<Loss, int, Task> test);
 
 /// <summary>The tests that move a session between servers share one ensemble.</summary>
@@ -122,8 +122,8 @@ internal static class Losses
 
     /// <summary>Arms the fault for the next write.</summary>
     /// <returns>
-    /// A function that waits for the fault and, if required, expires the session. Pass it the call if that call may finish without a write,
-    /// and null if the fault must occur.
+    /// A function that waits for the fault and then, if the loss includes the session, expires the session. Its argument is the task of the
+    /// call under test if that call may finish without writing, or null if the fault must occur.
     /// </returns>
     internal static Func<Task?, Task> Arrange(TestInstance instance, Loss loss)
     {

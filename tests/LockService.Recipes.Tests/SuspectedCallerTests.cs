@@ -8,7 +8,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests;
 
-/// <summary>Waiting clients whose hosts have stopped responding.</summary>
+/// <summary>Waiting clients that are suspected to be dead, because their hosts have stopped responding.</summary>
 public sealed class SuspectedCallerTests
 {
     /// <summary>

@@ -37,7 +37,8 @@ internal sealed class TestInstance : IAsyncDisposable
         Proxy = new ZooKeeperProxy(server.Port);
         Options = new CoordinationOptions
         {
-            // List the proxy four times, like an ensemble: the client tries the next server at once, and backs off only after all.
+            // List the proxy four times, as if it were an ensemble. The client then reconnects at once after a fault, because it backs off
+            // only after it has tried every server in the list.
             ZooKeeper = ConnectString.Parse(string.Join(',', Enumerable.Repeat(Proxy.ConnectString, 4)) + chroot),
             StoreDeadline = storeDeadline ?? TimeSpan.FromSeconds(20),
             SequenceZnodeVersions = sequenceZnodeVersions,
@@ -116,7 +117,7 @@ internal sealed class TestInstance : IAsyncDisposable
         int sequenceZnodeVersions = SequenceZnode.MaxVersion
     ) => await StartAsync(fixture.Server, chroot ?? await fixture.NewRootAsync(), storeDeadline, sequenceZnodeVersions);
 
-    /// <summary>Starts an instance on a server that the test does not share, and waits until it is connected.</summary>
+    /// <summary>Starts an instance on the given server and chroot, and waits until it is connected.</summary>
     internal static async Task<TestInstance> StartAsync(
         TestServer server,
         string chroot,

@@ -61,7 +61,8 @@ public sealed class UnobservedFailureTests
         await zooKeeper.InitializeAsync();
         await s_plays[arguments[0]](zooKeeper);
         await zooKeeper.DisposeAsync();
-        // Leave the scenario's stack, which keeps its instances and their tasks alive.
+        // Yield, so that this method no longer runs on the scenario's call stack. That stack would keep the instances and their tasks
+        // alive, and the runtime reports an unobserved exception only when its task is collected.
         await Task.Yield();
         GC.Collect();
         GC.WaitForPendingFinalizers();

@@ -17,7 +17,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     private const string Usual = "granted-beside-readers";
 
     [Fact]
-    public void Every_mutant_still_matches_the_sources() =>
+    public void Edits_of_every_mutant_still_apply_to_the_current_sources() =>
         Assert.All(Own.Select(one => one.Mutant), mutant =>
             Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value))
         );

@@ -12,12 +12,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LockService.Simulation;
 
 /// <summary>
-/// The simulated system of one history: several instances, a ZooKeeper server, and the network. The seed determines its configuration.
+/// The simulated system of one seeded run (a "history"): several instances, a ZooKeeper server, and the network. The seed determines its
+/// configuration.
 /// </summary>
 internal sealed class Cluster
 {
     /// <summary>
-    /// Meters are process-wide, so the meters of killed instances would keep those instances alive. <see cref="Forget"/> disposes of them.
+    /// The meters that the instances have created. The runtime keeps every undisposed meter alive, and with it a killed instance, so
+    /// <see cref="Forget"/> disposes of them after each history.
     /// </summary>
     private static readonly List<Meter> s_meters = [];
 
@@ -120,7 +122,8 @@ internal sealed class Cluster
     internal TimeSpan SlowFollower { get; set; }
 
     /// <summary>
-    /// Called at each fault injection point: with true after a session has sent data, and with false just before it receives data.
+    /// Called at each point where a fault may be injected. The second argument is true if the session has just sent data, and false if it
+    /// is about to receive data.
     /// </summary>
     internal Action<SimulatedSession, bool> Moment { get; set; } = static (_, _) => { };
 

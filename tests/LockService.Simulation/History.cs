@@ -136,8 +136,8 @@ internal sealed class History
     }
 
     /// <summary>
-    /// The znodes of holders, waiters, lock delays and group members. The placeholder of a configured semaphore is permanent and is
-    /// excluded.
+    /// Returns the znodes of holders, waiters, lock delays and group members. The <c>kept-</c> child of a configured semaphore is excluded,
+    /// because it is meant to stay.
     /// </summary>
     private string[] Contenders()
     {

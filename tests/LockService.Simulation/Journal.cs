@@ -95,10 +95,12 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
         );
     }
 
-    /// <summary>Describes the failed operation of a rejected transaction. Empty for any other reply.</summary>
+    /// <summary>
+    /// If the reply is that of a failed multi, describes the operation that failed. Returns an empty string for any other reply.
+    /// </summary>
     private static string Failure(JuteReader reader)
     {
-        // Only the reply to a rejected transaction begins with: int type -1, bool done 0, int err.
+        // Only the reply to a failed multi begins with: int type -1, bool done 0, int err.
         if (reader.Remaining < 9 || reader.ReadInt() != -1 || reader.ReadBool())
         {
             return "";
@@ -106,7 +108,8 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
 
         for (int part = 0; reader.Remaining >= 8; part++)
         {
-            // The MultiHeader's err, then the result's err, then the next header's type and done.
+            // Each result has a MultiHeader (type, done, err) and then its own err. Skip the header's err, read the result's err, and then
+            // skip the type and done fields of the next header.
             reader.ReadInt();
             int error = reader.ReadInt();
             if (error is not 0 and not (int)ErrorCode.RuntimeInconsistency)

@@ -41,7 +41,7 @@ public abstract class CancellationTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Request_cancelled_after_sending_has_unknown_outcome_and_later_replies_still_match()
+    public async Task Request_cancelled_after_sending_has_unknown_outcome_and_the_next_request_still_gets_its_reply()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -75,7 +75,7 @@ public abstract class CancellationTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Cancellations_racing_with_replies_leave_every_request_with_an_outcome()
+    public async Task Every_request_completes_when_cancellation_races_with_its_reply()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.WhenConnectedAsync();

@@ -31,7 +31,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Silent_server_is_retried_well_within_the_session_timeout()
+    public async Task Connection_to_a_silent_server_is_retried_before_the_session_timeout_elapses()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -148,7 +148,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Reconnects_are_rate_limited_while_all_servers_close_connections_and_the_session_survives()
+    public async Task Session_survives_and_reconnects_are_rate_limited_while_all_servers_close_connections()
     {
         using ZooKeeperProxy first = Fixture.NewProxy();
         using ZooKeeperProxy second = Fixture.NewProxy();
@@ -179,7 +179,7 @@ public abstract class ConnectingTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Silent_rejection_by_all_servers_logs_a_critical_message_about_restored_data()
+    public async Task Client_logs_a_critical_hint_about_a_restored_backup_when_all_servers_keep_closing_the_connection()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         var log = new RecordingLogger<ZooKeeperClient>();

@@ -24,7 +24,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     public Task DisposeAsync() => _ensemble.RestoreAsync();
 
     [Fact]
-    public async Task Follower_crash_moves_the_session_with_its_ephemeral_znodes_and_watches()
+    public async Task Session_fails_over_with_its_ephemeral_znodes_and_watches_when_its_follower_crashes()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         await using var other = new ZooKeeperClient(Options(_ensemble.ConnectString));
@@ -47,7 +47,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_leader_crash_writes_resume_in_a_higher_zxid_epoch()
+    public async Task Writes_resume_in_a_higher_zxid_epoch_after_the_leader_crashes()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         long before = (await client.CreateAsync(_root)).Stat!.Value.CreatedZxid;
@@ -62,7 +62,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Quorum_loss_limits_reconnects_to_one_per_second_and_the_session_survives()
+    public async Task Session_survives_and_reconnects_are_rate_limited_while_the_quorum_is_lost()
     {
         ZooKeeperProxy[] proxies = [.. _ensemble.Servers.Select(server => new ZooKeeperProxy(server.Port))];
         await using var client = new ZooKeeperClient(
@@ -98,7 +98,7 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Session_leaves_a_frozen_follower_before_it_expires()
+    public async Task Session_fails_over_from_a_frozen_follower_without_expiring()
     {
         await using ZooKeeperClient client = await ClientOfFollowersAsync();
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);

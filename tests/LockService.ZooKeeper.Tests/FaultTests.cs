@@ -10,7 +10,7 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
 {
     [Theory]
     [MemberData(nameof(EveryRequest.Kinds), MemberType = typeof(EveryRequest))]
-    public async Task Reset_during_a_reply_gives_unknown_outcome_and_the_request_is_applied_once(RequestKind kind)
+    public async Task TCP_reset_during_a_reply_gives_unknown_outcome_and_the_request_is_applied_once(RequestKind kind)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
@@ -40,7 +40,7 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task All_reply_types_can_arrive_in_one_segment()
+    public async Task Replies_of_all_types_are_decoded_when_they_arrive_in_one_TCP_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(
@@ -68,7 +68,7 @@ public abstract class FaultTests(ZooKeeperFixture zookeeper)
     [InlineData(ProxyDirections.ToServer)]
     [InlineData(ProxyDirections.ToClient)]
     [InlineData(ProxyDirections.Both)]
-    public async Task Black_hole_gives_unknown_outcome_and_requests_are_applied_at_most_once(ProxyDirections directions)
+    public async Task Requests_on_a_black_holed_connection_have_unknown_outcome_and_are_applied_at_most_once(ProxyDirections directions)
     {
         using ZooKeeperProxy hole = zookeeper.NewProxy();
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(hole) with { SessionTimeout = TimeSpan.FromSeconds(4) };

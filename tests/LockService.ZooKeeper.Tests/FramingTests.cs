@@ -24,7 +24,7 @@ public abstract class FramingTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_hundred_replies_can_arrive_in_one_segment()
+    public async Task A_hundred_replies_are_decoded_when_they_arrive_in_one_TCP_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(
@@ -128,7 +128,8 @@ public abstract class FramingTests(ZooKeeperFixture zookeeper)
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.ExistsAsync("/"));
 
-        // Otherwise the caller's next request could be sent on the dying connection.
+        // The status must already show the disconnect when the request fails. Otherwise the caller's next request could be sent on the
+        // connection that is being dropped.
         Assert.True(connected.Next.IsCompleted);
         Assert.NotNull(await client.GetDataAsync("/"));
     }

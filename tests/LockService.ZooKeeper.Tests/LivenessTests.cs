@@ -50,7 +50,7 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task An_idle_session_is_kept_by_pings_alone()
+    public async Task Pings_keep_an_idle_session_alive()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(
@@ -101,7 +101,7 @@ public abstract class LivenessTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Disconnect_of_an_idle_connection_is_not_backdated()
+    public async Task Status_Since_is_not_earlier_than_the_disconnect_if_no_packet_was_awaiting_a_reply()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));

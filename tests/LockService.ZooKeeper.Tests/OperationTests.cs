@@ -163,7 +163,7 @@ public abstract class OperationTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_root_of_a_client_is_its_chroot()
+    public async Task Listing_the_root_path_returns_the_children_of_the_chroot_znode()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/only");
@@ -263,7 +263,7 @@ public abstract class OperationTests(ZooKeeperFixture zookeeper)
     public sealed class OnApache(ApacheFixture zookeeper) : OperationTests(zookeeper)
     {
         [Fact]
-        public async Task A_container_is_collected_after_its_last_child_is_gone()
+        public async Task Server_deletes_an_emptied_container_and_an_expired_TTL_znode()
         {
             var options = new ZooKeeperServerOptions
             {

@@ -33,7 +33,7 @@ public abstract class OutcomeTests(ZooKeeperFixture zookeeper)
 
     [Theory]
     [MemberData(nameof(EveryRequest.Kinds), MemberType = typeof(EveryRequest))]
-    public async Task Request_lost_before_the_server_gives_unknown_outcome_and_is_not_applied(RequestKind kind)
+    public async Task Request_lost_on_its_way_to_the_server_gives_unknown_outcome_and_is_not_applied(RequestKind kind)
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));

@@ -143,7 +143,7 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_end_of_the_session_is_the_last_event()
+    public async Task Watch_reports_SessionEnded_as_its_last_event_when_the_client_is_disposed()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
@@ -171,7 +171,7 @@ public abstract class PersistentWatchTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Second_scope_on_the_same_path_is_rejected_until_the_first_watch_is_removed()
+    public async Task Watch_with_a_different_scope_on_the_same_path_is_rejected_until_the_first_watch_is_disposed()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         using PersistentWatch first = await client.AddWatchAsync("/n", WatchScope.Node);

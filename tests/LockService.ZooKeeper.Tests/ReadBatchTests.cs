@@ -8,7 +8,7 @@ public abstract class ReadBatchTests(ZooKeeperFixture zookeeper)
     private static readonly byte[] s_data = [1, 2];
 
     [Fact]
-    public async Task Each_read_of_a_batch_succeeds_or_fails_by_itself()
+    public async Task Each_read_in_a_batch_succeeds_or_fails_independently()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n", s_data);

@@ -43,7 +43,7 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reconfigure_adds_removes_and_replaces_servers_and_fires_the_config_watch_under_a_chroot()
+    public async Task Client_with_a_chroot_can_change_the_ensemble_membership_and_watch_the_config()
     {
         await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         await root.CreateAsync("/chroot");

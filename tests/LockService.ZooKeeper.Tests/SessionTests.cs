@@ -28,7 +28,7 @@ public abstract class SessionTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_session_moves_to_another_server_when_its_own_is_gone()
+    public async Task Session_fails_over_to_another_server_when_its_server_becomes_unavailable()
     {
         using ZooKeeperProxy first = Fixture.NewProxy();
         using ZooKeeperProxy second = Fixture.NewProxy();
@@ -131,7 +131,7 @@ public abstract class SessionTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task SessionMoved_inside_a_transaction_result_reconnects()
+    public async Task Client_reconnects_when_a_transaction_result_contains_SessionMoved()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));
@@ -148,7 +148,7 @@ public abstract class SessionTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_reply_that_says_expired_ends_the_session()
+    public async Task SessionExpired_error_in_a_reply_ends_the_session()
     {
         using ZooKeeperProxy proxy = Fixture.NewProxy();
         await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync(proxy));

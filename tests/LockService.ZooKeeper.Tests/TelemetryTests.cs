@@ -13,7 +13,7 @@ public sealed class TelemetryTests(ZooKeeperFixture zookeeper)
     private const string Name = "LockService.ZooKeeper";
 
     [Fact]
-    public async Task A_requests_duration_is_reported_by_operation_and_outcome()
+    public async Task Request_duration_metric_is_tagged_with_the_operation_and_the_outcome()
     {
         using var meter = new MeterRecorder();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
@@ -33,7 +33,7 @@ public sealed class TelemetryTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_lost_reply_is_reported_as_unknown_and_the_new_connection_as_a_reconnect()
+    public async Task Lost_reply_is_recorded_as_an_unknown_outcome_and_increments_the_reconnect_counter()
     {
         using var meter = new MeterRecorder();
         double reconnects = meter.Observe("zookeeper.client.reconnects");

@@ -28,7 +28,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task The_certificate_is_an_identity_for_access_control_lists()
+    public async Task Client_certificate_matches_an_x509_ACL_entry_for_its_subject()
     {
         await using var client = new ZooKeeperClient(zookeeper.SecureOptions());
         await using var nobody = new ZooKeeperClient(SecureZooKeeperFixture.OptionsFor(zookeeper.Server.Port, tls: null));
@@ -108,11 +108,11 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public Task System_trust_store_is_used_when_no_CA_is_configured() =>
+    public Task Certificate_from_a_private_CA_is_rejected_when_no_CA_is_configured() =>
         IsRefusedAsync(zookeeper.Authority.IssueServer(), new TlsOptions(), "PartialChain");
 
     [Fact]
-    public Task Client_certificate_is_rejected_as_a_server_certificate() =>
+    public Task Server_that_presents_a_certificate_issued_for_client_authentication_is_rejected() =>
         IsRefusedAsync(zookeeper.Authority.IssueClient("localhost"), zookeeper.Tls with { ServerName = "localhost" }, "NotValidForUsage");
 
     [Theory]
@@ -223,7 +223,7 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Black_hole_is_detected_over_TLS()
+    public async Task Client_detects_a_black_holed_TLS_connection()
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();

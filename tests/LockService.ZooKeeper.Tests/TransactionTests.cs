@@ -77,7 +77,7 @@ public abstract class TransactionTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_transaction_of_thousands_of_parts_returns_as_many_results()
+    public async Task Transaction_with_3000_operations_returns_one_result_per_operation()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         var transaction = new Transaction();

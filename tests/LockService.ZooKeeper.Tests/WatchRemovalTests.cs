@@ -85,7 +85,7 @@ public abstract class WatchRemovalTests(ZooKeeperFixture zookeeper)
     [Theory]
     [InlineData(WatchScope.Node)]
     [InlineData(WatchScope.Subtree)]
-    public async Task Removing_a_one_shot_watch_leaves_the_persistent_one_of_its_path(WatchScope scope)
+    public async Task Persistent_watch_still_fires_after_one_shot_watches_on_the_same_path_are_removed(WatchScope scope)
     {
         await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -104,7 +104,7 @@ public abstract class WatchRemovalTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task Removing_a_persistent_watch_leaves_the_one_shot_ones_of_its_path()
+    public async Task One_shot_watches_still_fire_after_a_persistent_watch_on_the_same_path_is_removed()
     {
         await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -148,7 +148,7 @@ public abstract class WatchRemovalTests(ZooKeeperFixture zookeeper)
         [Theory]
         [InlineData(WatcherType.Persistent)]
         [InlineData(WatcherType.PersistentRecursive)]
-        public async Task A_server_before_3_9_does_not_know_the_types_of_persistent_watches(WatcherType type)
+        public async Task ZooKeeper_before_3_9_rejects_HasWatch_for_a_persistent_watcher_type(WatcherType type)
         {
             await using var client = new ZooKeeperClient(await Fixture.NewOptionsAsync());
 

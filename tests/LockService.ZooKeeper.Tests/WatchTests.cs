@@ -19,7 +19,7 @@ public abstract class WatchTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_watch_on_the_data_reports_that_it_was_set()
+    public async Task Data_and_exists_watches_report_NodeDataChanged_after_SetData()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
@@ -82,7 +82,7 @@ public abstract class WatchTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_disposed_watch_reports_nothing_and_disturbs_no_other()
+    public async Task Disposed_watch_does_not_fire_but_another_watch_on_the_same_path_does()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         Watched<Stat?> given = await client.WatchExistsAsync("/n");
@@ -149,7 +149,7 @@ public abstract class WatchTests(ZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public async Task A_notification_as_captured_from_a_server_completes_the_watch()
+    public async Task Notification_frame_captured_from_a_real_server_fires_the_watch()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString) });

@@ -46,7 +46,10 @@ internal static class BackupFile
         return Path.Join(Path.GetDirectoryName((file.ResolveLinkTarget(returnFinalTarget: true) ?? file).FullName), TokenFileName);
     }
 
-    /// <summary>Raises the zxid of the state to the highest token in the token file, and appends the first zxid of the new store.</summary>
+    /// <summary>
+    /// Prevents a restored store from reusing fencing tokens. Raises the zxid of the state to at least the highest token in the token file,
+    /// and then appends the zxid at which the new store will start to that file.
+    /// </summary>
     /// <returns>Whether the file contained any token.</returns>
     /// <exception cref="InvalidDataException">A line is not a token, or the tokens are used up.</exception>
     internal static bool ReserveTokens(ServerState state, string tokenFile)

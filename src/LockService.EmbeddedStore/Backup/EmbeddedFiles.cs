@@ -19,7 +19,8 @@ internal static class EmbeddedFiles
     {
         source.ThrowIfRestoreIncomplete();
 
-        // Read the control file first: the database of a running store can then only be further ahead.
+        // Read the control file before copying the database. If the store is running, the copy can then only be ahead of the control file.
+        // A copy that is behind it would be reported as having lost commits.
         ControlRecord? control = salvage ? null : ControlFile.Read(source.Control);
         if (!File.Exists(source.Database))
         {
@@ -35,7 +36,7 @@ internal static class EmbeddedFiles
         }
         catch (StoreDamagedException e)
         {
-            // Name the original rather than the copy.
+            // Report the path of the original database, not that of the temporary copy.
             throw new StoreDamagedException(source.Database, e.Problem);
         }
         finally

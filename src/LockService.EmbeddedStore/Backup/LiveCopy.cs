@@ -21,7 +21,8 @@ internal static class LiveCopy
     private const int LockBytesLength = 512;
 
     /// <summary>
-    /// The log is reset after every 4 MiB of writes. Retries are faster than the first attempt, because the file is cached.
+    /// How many times to try the copy. An attempt fails if SQLite resets the write-ahead log during it, which happens after every 4 MiB of
+    /// writes. Retries are more likely to finish in time, because the operating system has cached the file by then.
     /// </summary>
     private const int MaxAttempts = 100;
 

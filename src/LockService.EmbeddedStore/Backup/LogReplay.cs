@@ -23,11 +23,14 @@ internal sealed class LogReplay(ServerState state)
     private const OpCode CreateSession = (OpCode)(-10);
     private const OpCode DeleteContainer = (OpCode)20;
 
-    /// <summary>The log before which transactions could be missing, or null if no digest check is pending.</summary>
+    /// <summary>
+    /// The name of a log that starts a new epoch, so that a gap before it cannot be ruled out until the next digest check passes. Null if
+    /// no check is pending.
+    /// </summary>
     private string? _unverifiedLog;
 
     /// <summary>
-    /// The latest transaction of which the snapshot contains a part. The state is inconsistent until the replay has reached it.
+    /// The highest zxid found in the fuzzy snapshot's znodes. The state is inconsistent until the replay has reached this zxid.
     /// </summary>
     internal long SnapshotEndZxid { get; } = state.Tree.All.Max(node => Math.Max(node.ModifiedZxid, node.ChildrenZxid));
 

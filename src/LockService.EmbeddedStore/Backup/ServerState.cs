@@ -6,8 +6,9 @@ namespace LockService.EmbeddedStore.Backup;
 internal sealed class ServerState
 {
     /// <summary>
-    /// How many epochs a restored store skips. The original may have kept running after the backup, using one epoch per restart or leader
-    /// election. Fencing tokens keep increasing as long as it used fewer epochs than this. JSON numbers are exact up to epoch 2,097,151.
+    /// How many epochs (the upper 32 bits of a zxid) a restored store skips, so that its fencing tokens exceed those that the original
+    /// server issued after the backup. The original uses one epoch per restart or leader election, so this holds as long as it had fewer of
+    /// those than this number. The skip cannot be huge: above epoch 2,097,151, tokens are no longer exact as JSON numbers.
     /// </summary>
     private const int SkippedEpochs = 1_000;
 

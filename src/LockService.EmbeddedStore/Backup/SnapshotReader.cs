@@ -61,7 +61,7 @@ internal sealed class SnapshotReader(FileStream file)
         return databaseId;
     }
 
-    // See SnapshotWriter.Write.
+    // SnapshotWriter.Write(TreeNode) lists the fields of a znode record.
     private TreeNode ReadNode(string path, DataTree tree)
     {
         int slash = path.LastIndexOf('/');

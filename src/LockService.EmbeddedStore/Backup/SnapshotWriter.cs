@@ -11,7 +11,7 @@ namespace LockService.EmbeddedStore.Backup;
 /// zxid from the file name.
 /// </remarks>
 /// <param name="output">The stream to write to.</param>
-/// <param name="sessionMask">A value that is XORed into every session id.</param>
+/// <param name="sessionMask">A value that is XORed into every session id, to give the sessions new ids. 0 keeps the ids.</param>
 internal sealed class SnapshotWriter(Stream output, long sessionMask) : IDisposable
 {
     /// <summary>The <c>dbid</c> in every snapshot that ZooKeeper itself writes.</summary>

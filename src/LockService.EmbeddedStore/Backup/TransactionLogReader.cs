@@ -14,8 +14,8 @@ namespace LockService.EmbeddedStore.Backup;
 /// </para>
 /// <para>
 /// The reader therefore first finds the last non-zero byte and takes that as the end of the data. Everything before it must be valid
-/// records, except for one incomplete record at the very end. That record is accepted only if no complete record can be found inside it.
-/// Fixing the end first also makes it safe to read a log to which the server is appending.
+/// records, except for one incomplete record at the very end. That record is treated as the end of the log only if no complete record can
+/// be found inside it. Determining the end once, before reading, also makes it safe to read a log to which the server is appending.
 /// </para>
 /// </remarks>
 internal sealed class TransactionLogReader

@@ -67,7 +67,9 @@ internal sealed class FrameBuffer
         }
     }
 
-    /// <summary>Removes all complete frames. The caller must return their buffer to the pool.</summary>
+    /// <summary>
+    /// Hands over all complete frames, or returns false if there are none. The caller must return their buffer to the pool.
+    /// </summary>
     internal bool TryTake(out FrameBatch frames)
     {
         frames = new FrameBatch(_buffer, _completeLength);

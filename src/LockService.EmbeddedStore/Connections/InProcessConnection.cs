@@ -11,7 +11,7 @@ namespace LockService.EmbeddedStore.Connections;
 /// </remarks>
 internal sealed class InProcessConnection : ClientConnection
 {
-    /// <summary>A client that leaves more bytes than this unread is disconnected.</summary>
+    /// <summary>The client is disconnected if the responses that it has not yet read exceed this many bytes.</summary>
     private const int MaxUnread = 256 * 1024 * 1024;
 
     private readonly object _gate = new();

@@ -29,7 +29,10 @@ internal sealed class ControlFile : IDisposable
     private const int ContentSize = 2 * sizeof(long);
     private const int FileSize = ContentSize + sizeof(ulong);
 
-    /// <summary>A backup reads the file while the store overwrites it, and may see a mixture of two records.</summary>
+    /// <summary>
+    /// How many times to read the file before reporting it as damaged. A backup reads the file while the store overwrites it, so a single
+    /// read may see a mixture of two records.
+    /// </summary>
     private const int ReadAttempts = 5;
 
     private readonly SafeFileHandle _file;

@@ -66,7 +66,8 @@ internal sealed record DataDirectory(string Root)
     internal IOException InUse() => new($"The directory {Root} is in use by another process. Stop that process, or use another directory.");
 
     /// <summary>
-    /// .NET has no exception type for this. The HResult is ERROR_SHARING_VIOLATION on Windows, and EWOULDBLOCK elsewhere.
+    /// Whether the exception means that the file is already locked. .NET has no exception type for this, so the HResult is compared with
+    /// ERROR_SHARING_VIOLATION on Windows, and with EWOULDBLOCK elsewhere.
     /// </summary>
     private static bool IsSharingViolation(IOException exception)
     {

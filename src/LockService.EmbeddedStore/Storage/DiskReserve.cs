@@ -17,7 +17,7 @@ internal sealed class DiskReserve(DataDirectory directory)
     /// <summary>The free space on the disk in bytes, or null if the file system does not report it.</summary>
     internal long? DiskFreeBytes => _drive is { TotalSize: > 0 } drive ? drive.AvailableFreeSpace : null;
 
-    /// <summary>Creates the file if it is missing.</summary>
+    /// <summary>Creates the reserve file if it is missing and the disk has enough space for it.</summary>
     /// <returns>False if the disk is full.</returns>
     internal bool TryHold()
     {
@@ -26,7 +26,7 @@ internal sealed class DiskReserve(DataDirectory directory)
             return DiskFreeBytes is null or >= MinFreeBytes;
         }
 
-        // The larger margin keeps the state from flapping between full and not full.
+        // Require twice MinFreeBytes to remain free after the file is created, so that the state does not flap between full and not full.
         if (DiskFreeBytes < Size + (2 * MinFreeBytes))
         {
             return false;
@@ -37,7 +37,7 @@ internal sealed class DiskReserve(DataDirectory directory)
             Release();
             using FileStream file = PrivateFiles.Create(directory.Reserve, preallocationSize: Size);
 
-            // Windows frees space that is preallocated beyond the end of a file when the file is closed.
+            // Preallocation alone is not enough: when a file is closed, Windows frees the space that is allocated beyond its length.
             file.SetLength(Size);
             return true;
         }

@@ -23,7 +23,9 @@ namespace LockService.EmbeddedStore.Storage;
 /// </remarks>
 internal sealed class DurableMap : IDisposable
 {
-    /// <summary>How much of the released reserve is moved into each of the database file and the write-ahead log.</summary>
+    /// <summary>
+    /// The most bytes to preallocate in the database file, and again in the write-ahead log, after the disk reserve is released.
+    /// </summary>
     private const long PreallocatedBytes = 3 << 20;
 
     private readonly IDisposable _lock;
@@ -75,7 +77,7 @@ internal sealed class DurableMap : IDisposable
         _isLoaded = true;
 
         // A killed process may have written a commit without flushing it. The visitor has now seen that commit, so it must be made durable.
-        // A checkpoint flushes the log first, even if it then fails for lack of space.
+        // The result is ignored, because a checkpoint flushes the log first, even if it then fails for lack of space.
         _database.TryCheckpoint();
         UpdateIsFull();
     }
@@ -203,7 +205,8 @@ internal sealed class DurableMap : IDisposable
             return;
         }
 
-        // Both files may grow by this amount. It must fit: a log that cannot be checkpointed can never be reused.
+        // The write-ahead log and the database file may each grow by this amount, so use at most 40% of the free space. If the database
+        // file could not grow, the log could not be checkpointed, and its space could never be reused.
         long bytes = Math.Min(PreallocatedBytes, (_reserve.DiskFreeBytes ?? 0) * 2 / 5);
         try
         {

@@ -11,8 +11,9 @@ namespace LockService.EmbeddedStore.Storage;
 /// overwritten from row 0. SQLite therefore updates the pages in place and never has to allocate or free one.
 /// </para>
 /// <para>
-/// Every chunk ever written has the next sequence number. A row is live if its sequence number is at least the journal's start position,
-/// which <see cref="MapDatabase"/> stores. The other rows are left over from before the last compaction.
+/// Each chunk gets a sequence number, which keeps increasing for the lifetime of the store. A row is live if its sequence number is at
+/// least the journal's start position, which <see cref="MapDatabase"/> stores. The other rows are left over from before the last
+/// compaction.
 /// </para>
 /// <code>
 /// chunk: uint64 XXH3 of the following fields, int64 sequence number, uint16 length, bool is last of its batch, payload
@@ -21,12 +22,12 @@ namespace LockService.EmbeddedStore.Storage;
 /// </remarks>
 internal sealed class Journal
 {
-    /// <summary>About 1 MiB.</summary>
+    /// <summary>The number of live rows, about 1 MiB in total, at which the journal needs a compaction.</summary>
     private const int CompactionThresholdRows = 256;
 
     /// <summary>
-    /// A compaction blocks all requests, and its duration depends on the pages of the record table that it rewrites. In a large store, 1 MiB
-    /// of updates to random znodes touches thousands of pages, so their number is limited too.
+    /// The journal also needs a compaction once its keys are spread over this many pages of the record table. A compaction blocks all
+    /// requests while it rewrites those pages, and in a large store, 1 MiB of updates to random znodes would touch thousands of them.
     /// </summary>
     private const int CompactionThresholdPages = 256;
 
@@ -142,7 +143,9 @@ internal sealed class Journal
 
     private static int PayloadLength(ReadOnlySpan<byte> chunk) => BinaryPrimitives.ReadUInt16BigEndian(chunk[LengthOffset..]);
 
-    /// <summary>Seeded with the store id, so that rows from the write-ahead log of another store fail the check.</summary>
+    /// <summary>
+    /// Computes a chunk's checksum. It is seeded with the store id, so that rows from the write-ahead log of another store fail the check.
+    /// </summary>
     private ulong Checksum(ReadOnlySpan<byte> chunk, int payloadLength) =>
         XxHash3.HashToUInt64(chunk[SequenceOffset..(PayloadOffset + payloadLength)], seed: _storeId);
 }

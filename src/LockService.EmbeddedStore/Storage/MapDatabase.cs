@@ -26,7 +26,9 @@ internal sealed class MapDatabase : IDisposable
     /// <summary>The size in pages at which SQLite checkpoints its write-ahead log. <see cref="DiskReserve.Size"/> depends on it.</summary>
     private const int CheckpointPages = 1000;
 
-    /// <summary><c>header</c> has one row. <c>padding</c> is empty except during <see cref="Preallocate"/>.</summary>
+    /// <summary>
+    /// The SQL that creates the tables. <c>header</c> has one row. <c>padding</c> is empty except during <see cref="Preallocate"/>.
+    /// </summary>
     private const string Schema =
         "CREATE TABLE header (store_id INTEGER, journal_start INTEGER, table_checksum INTEGER, checksum INTEGER); "
         + "CREATE TABLE record (key INTEGER PRIMARY KEY, checksum INTEGER, value BLOB); "
@@ -275,7 +277,10 @@ internal sealed class MapDatabase : IDisposable
         PrivateFiles.FlushParentDirectory(_directory.Database);
     }
 
-    /// <summary>Runs before SQLite opens the file, because SQLite takes an empty file for a new database and deletes its log.</summary>
+    /// <summary>
+    /// Verifies that the database file exists and starts with the expected SQLite header. This must run before SQLite opens the file,
+    /// because SQLite would treat an empty file as a new database and delete its write-ahead log.
+    /// </summary>
     private void VerifyFileHeader()
     {
         if (!File.Exists(_directory.Database))
@@ -298,8 +303,9 @@ internal sealed class MapDatabase : IDisposable
     }
 
     /// <summary>
-    /// A scan can return every row although the keys in a B-tree's interior pages or the list of free pages are corrupt. Later writes
-    /// would then go to the wrong pages, so SQLite's own check is needed in addition to the checksums.
+    /// Verifies the format version and the schema, and runs SQLite's integrity check. The checksums do not replace that check: a scan can
+    /// return every row although a B-tree's interior pages or the list of free pages are corrupt, and later writes would then go to the
+    /// wrong pages.
     /// </summary>
     private void VerifyStructure()
     {

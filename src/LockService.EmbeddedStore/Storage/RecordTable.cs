@@ -21,7 +21,10 @@ internal delegate void RecordVisitor(long key, ReadOnlySpan<byte> value);
 /// </remarks>
 internal sealed class RecordTable(SqliteConnection connection)
 {
-    /// <summary>No row has a higher key. New znodes get increasing keys, so this saves a lookup for most keys in a journal.</summary>
+    /// <summary>
+    /// An upper bound on the keys in the table. A compaction skips the lookup of the old row for any higher key. That covers most keys in a
+    /// journal, because new znodes get increasing keys.
+    /// </summary>
     private long _highestKey = long.MinValue;
 
     /// <summary>Visits and verifies all rows in ascending key order. Must be called before <see cref="Apply"/>.</summary>

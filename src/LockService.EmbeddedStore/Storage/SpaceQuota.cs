@@ -12,10 +12,16 @@ namespace LockService.EmbeddedStore.Storage;
 /// <param name="maxBytes">See <see cref="EmbeddedStoreOptions.MaxBytes"/>.</param>
 internal sealed class SpaceQuota(DataTree tree, long maxBytes)
 {
-    /// <summary>In the unit of <see cref="DataTree.Bytes"/>. Well below the disk space that <see cref="DurableMap"/> sets aside.</summary>
+    /// <summary>
+    /// How far in-process clients may grow the tree beyond the limit, measured like <see cref="DataTree.Bytes"/>. It is well below the disk
+    /// space that <see cref="DurableMap"/> sets aside.
+    /// </summary>
     internal const long Headroom = 1 << 20;
 
-    /// <summary>The loaded tree can exceed the limit, after the limit was lowered or a larger backup was restored.</summary>
+    /// <summary>
+    /// The size limit for in-process clients. It is based on the loaded tree if that is already above the configured limit, which happens
+    /// after the limit was lowered or a larger backup was restored.
+    /// </summary>
     private readonly long _inProcessMaxBytes = Math.Max(maxBytes, tree.Bytes) + Headroom;
 
     /// <summary>The size of the tree when the disk became full, or null if the disk is not full.</summary>

@@ -201,7 +201,7 @@ internal sealed class DataTree
         _dirty.Clear();
     }
 
-    /// <summary>Marks a znode as changed, so that the next commit stores it.</summary>
+    /// <summary>Marks a znode as changed, so that the next <see cref="DrainDirty"/> passes it to the store.</summary>
     internal void MarkDirty(TreeNode node)
     {
         if (!node.IsDirty)

@@ -76,7 +76,7 @@ internal sealed class TreeNode(long key, string name, TreeNode? parent)
     /// <summary>Whether the store has a record for the znode, even an outdated one.</summary>
     internal bool IsStored { get; set; }
 
-    /// <summary>Whether the znode has changed since the last commit.</summary>
+    /// <summary>Whether the znode has changed since it was last passed to the store.</summary>
     internal bool IsDirty { get; set; }
 
     /// <summary>The absolute path. Each call allocates a string. A deleted znode keeps the path that it had.</summary>

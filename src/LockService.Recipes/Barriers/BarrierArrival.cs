@@ -9,17 +9,18 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Barriers;
 
 /// <summary>
-/// Drives one arrive request until its generation ends or it leaves the barrier. Invariant: a request is never reported as incomplete if
-/// the other participants pass the barrier with it. One asynchronous flow owns each object.
+/// Drives one arrive request until its generation ends or it leaves the barrier. Invariant: if the barrier opens with this request counted
+/// as present, the request is never reported as incomplete. Not thread-safe; one asynchronous flow owns each object.
 /// </summary>
 /// <remarks>
 /// The steps of a request:
 /// <list type="number">
 /// <item>Add the request to the barrier's document. If it completes the generation, the same write opens the barrier.</item>
 /// <item>Otherwise wait for the generation's end record, and check that the record lists this request.</item>
-/// <item>If the session expires, other instances may have dropped the request. Unless the generation has ended with it, go back to step
-/// 1.</item>
-/// <item>On timeout, remove the request. If it is no longer listed, check whether the generation ended with it at the last moment.</item>
+/// <item>If the session expires, other instances may have dropped the request. Go back to step 1, unless the generation's end record lists
+/// the request.</item>
+/// <item>On timeout, remove the request from the document. If it is already gone, check the end record: the barrier may have opened with
+/// this request just before the timeout.</item>
 /// </list>
 /// </remarks>
 internal sealed class BarrierArrival(
@@ -74,7 +75,8 @@ internal sealed class BarrierArrival(
                 }
                 catch (CoordinationException e) when (_generation is not null && e is StoreUnavailableException or EffectUnknownException)
                 {
-                    // A waiting request outlasts an outage. Arriving again is idempotent.
+                    // A request that has already joined a generation keeps waiting through a ZooKeeper outage. Retrying the arrival is
+                    // idempotent.
                     ThrowIfTimedOut();
                     await Task.Delay(s_retryDelay, clock, cancellationToken);
                 }
@@ -97,7 +99,7 @@ internal sealed class BarrierArrival(
         }
     }
 
-    /// <summary>Steps 1 and 2.</summary>
+    /// <summary>Adds the request to the barrier and waits for its generation to end (steps 1 and 2 in the class remarks).</summary>
     /// <returns>Null if the request must arrive again.</returns>
     private async Task<ArriveResult?> ArriveAndWaitAsync(Deadline deadline, CancellationToken cancellationToken)
     {
@@ -137,8 +139,8 @@ internal sealed class BarrierArrival(
             return ResultOf(ending);
         }
 
-        // If the generation ended without this request, the request was dropped as dead and must join the next generation. If only the
-        // session expired, it stays in its generation.
+        // If the request is no longer listed, or the generation ended without it, another instance has dropped it as dead, and it must join
+        // the current generation. If only the session expired, the request arrives again in the same generation.
         _generation = isNotListed || ending is not null ? null : _generation;
         return null;
     }
@@ -266,7 +268,8 @@ internal sealed class BarrierArrival(
     }
 
     /// <summary>
-    /// Step 4. Leaving races with the last arrival. The version check orders the two writes, and the result reflects the winner.
+    /// Removes the request from the barrier after a timeout or during shutdown (step 4 in the class remarks). This write races with the
+    /// last participant's arrival. If that arrival commits first, the request has passed the barrier, and the result says so.
     /// </summary>
     private async Task<ArriveResult> LeaveAsync()
     {

@@ -123,7 +123,7 @@ internal readonly record struct BarrierStep(string Generation)
 
     internal ParticipantState State { get; }
 
-    /// <summary>The generation after an arrival, or before a departure.</summary>
+    /// <summary>The generation's document, including this request: as it is after an arrival, or as it was before a departure.</summary>
     internal BarrierDocument? Document { get; }
 
     internal byte[] ToBytes() => StoredJson.Serialize(this, BarrierDocumentJson.Default.BarrierStep);

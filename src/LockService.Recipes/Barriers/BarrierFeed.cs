@@ -9,7 +9,9 @@ namespace LockService.Recipes.Barriers;
 /// </summary>
 internal sealed class BarrierFeed(GenerationOutcomes outcomes, string barrier, string path) : Feed<BarrierEvent>(path)
 {
-    /// <summary>If more generations than this have ended since the last event, subscribers receive a snapshot instead.</summary>
+    /// <summary>
+    /// If more generations than this have ended since the last event, subscribers receive a snapshot instead of an event for each.
+    /// </summary>
     private const int MaxMissed = 100;
 
     /// <summary>The state that the published events describe; null if there is none.</summary>

@@ -71,7 +71,8 @@ internal sealed class GenerationOutcomes(
             write.Add(RecordFormat.LargeZnodeNotice(ShardOf(barrier)));
         }
 
-        // Breaking or opening a barrier only moves data that is already stored. The last arrival brings its own.
+        // A forced break or open is exempt from the quotas, because the end record only holds data that the barrier already stored. An
+        // ordinary last arrival adds its own data, so it is checked.
         using (write.ChargeAs(last is null ? QuotaClass.Exempt : QuotaClass.Existing))
         {
             write.Create(PathOf(barrier, ended.Id), data, CreateMode.Persistent);
@@ -191,7 +192,8 @@ internal sealed class GenerationOutcomes(
                 await seen.Watch.RemoveAsync();
                 if (seen.Value is not null && !shared.Ended.Task.IsCompleted)
                 {
-                    // The znode exists but is unreadable, so no watch event will end the next wait.
+                    // The end record exists but could not be parsed. The next iteration would not wait for a watch event, so pause here to
+                    // avoid a busy loop.
                     await Task.Delay(s_retryDelay, clock);
                 }
             }

@@ -6,8 +6,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Bridges;
 
 /// <summary>
-/// The contender znode that represents a lease at a native lock. A child of the lease's znode refers to it, so that both are deleted
-/// together.
+/// The contender znode that represents a lease in the queue of a native (Curator or kazoo) lock. A child of the lease's znode, called the
+/// binding, refers to the contender, so that the lease and the contender are deleted together.
 /// </summary>
 /// <param name="Binding">The path of that child znode.</param>
 /// <param name="Prefix">
@@ -16,7 +16,10 @@ namespace LockService.Recipes.Bridges;
 /// <param name="Path">The contender's path; null if it was deleted by bypassing the service.</param>
 internal sealed record BoundContender(string Binding, string Prefix, string? Path)
 {
-    /// <summary>No resource name starts with a dot, so these children cannot collide with the bindings of configuration keys.</summary>
+    /// <summary>
+    /// The first character of a contender's binding. No resource name starts with a dot, so these bindings cannot collide with the bindings
+    /// of configuration keys, which are also children of the lease's znode.
+    /// </summary>
     private const char Mark = '.';
 
     /// <summary>The path of the binding znode below a lease (or below its lock delay) for the native lock at the given path.</summary>

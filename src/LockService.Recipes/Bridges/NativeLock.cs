@@ -18,7 +18,7 @@ namespace LockService.Recipes.Bridges;
 /// <list type="number">
 /// <item>After the lease is granted, create its contender and the binding in one transaction.</item>
 /// <item>Watch the nearest blocking predecessor until there is none, and only then respond to the client.</item>
-/// <item>The transaction that ends the lease also deletes the contender. It cannot be forgotten, because ZooKeeper does not delete a
+/// <item>The transaction that ends the lease also deletes the contender. No code path can skip this, because ZooKeeper does not delete a
 /// lease's znode that still has the binding as a child.</item>
 /// </list>
 /// <para>Source: the lock and shared lock recipes in ZooKeeper's documentation, with the znode names of Curator and kazoo.</para>

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace LockService.Recipes.Calendars;
 
 /// <summary>
-/// Recognizes the cron dialects of other schedulers. Many of their expressions would parse as crontab with a different meaning: AWS puts a
-/// year last where crontab extensions put seconds first, and both AWS and Quartz number the days of the week from Sunday = 1.
+/// Recognizes the cron dialects of other schedulers. Many of their expressions would parse as crontab with a different meaning: six fields
+/// end with a year in AWS but start with seconds here, and both AWS and Quartz number the days of the week from Sunday = 1.
 /// </summary>
 internal static partial class CronDialects
 {
@@ -68,7 +68,7 @@ internal static partial class CronDialects
             return "6";
         }
 
-        // An open-ended step would run on to 7, which is Sunday here.
+        // Give an open-ended step such as "2/2" an explicit end on Saturday. In crontab it would continue to day 7, which is Sunday.
         string closed = item is [>= '1' and <= '7', '/', ..] ? item.Insert(1, "-7") : item;
         return DayNumber().Replace(closed, day => ((char)(day.Value[0] - 1)).ToString());
     }

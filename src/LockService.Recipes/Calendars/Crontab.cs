@@ -15,7 +15,7 @@ internal sealed class Crontab
     /// <summary>A local time matches if any of these match. There are two if both day fields are restricted.</summary>
     private readonly CronExpression[] _alternatives;
 
-    /// <summary>Whether the expression names fixed times of day, as opposed to a rhythm such as "every 15 minutes".</summary>
+    /// <summary>Whether the expression names fixed times of day, as opposed to a repeating pattern such as "every 15 minutes".</summary>
     private readonly bool _hasFixedTimes;
 
     private Crontab(CronExpression[] alternatives, bool hasFixedTimes)
@@ -69,8 +69,8 @@ internal sealed class Crontab
 
     /// <summary>Returns the first occurrence that is strictly later than a time, or null if there is none.</summary>
     /// <remarks>
-    /// Local times that a transition skips occur once, at the transition. When a transition repeats local times, fixed times occur only in
-    /// the first pass, and rhythms continue through both passes.
+    /// If the clocks go forward over matching local times, there is one occurrence, at the transition. If the clocks go back, a fixed time
+    /// of day occurs only the first time, whereas a repeating pattern such as "every 15 minutes" also matches in the repeated hour.
     /// </remarks>
     internal DateTimeOffset? NextAfter(DateTimeOffset time, DateTimeZone zone)
     {
@@ -137,7 +137,9 @@ internal sealed class Crontab
         );
     }
 
-    /// <summary>Local times are passed to Cronos as UTC, which has no transitions.</summary>
+    /// <summary>
+    /// Converts an instant to local time. The result is marked as UTC, so that Cronos applies no daylight saving rules to it.
+    /// </summary>
     private static DateTime LocalTime(Instant instant, Offset offset) => instant.ToDateTimeUtc() + offset.ToTimeSpan();
 
     private DateTime? NextLocalTime(DateTime after) => _alternatives.Min(expression => expression.GetNextOccurrence(after));

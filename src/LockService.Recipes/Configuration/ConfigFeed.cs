@@ -39,7 +39,8 @@ internal sealed class ConfigFeed(string directory) : Feed<ConfigEvent>(directory
         {
             if (_publishedZxids.Remove(key))
             {
-                // Without a tombstone there is no zxid. The removal is then so old that no subscriber can have seen a newer state.
+                // If the key's znode is gone too (no tombstone), the removal has no zxid. Use the maximum tag, so that no subscriber
+                // filters the event out: the removal is then so old that no subscriber can have seen a newer state.
                 Log.Append(new ConfigEvent(ConfigEventType.Removed, key) { Tag = document.Zxid ?? long.MaxValue });
             }
         }

@@ -150,7 +150,8 @@ public sealed class ConfigurationRecipe
             },
             request
         );
-        // A retry may be rejected against the current state and then replay the first attempt's success, so the state takes precedence.
+        // Check the state before the rejection. A retry can set the rejection when it is evaluated against the current key, and then still
+        // return the first attempt's success from the idempotency record.
         return state is null ? rejection! : new RollBackResult.Done(state);
     }
 
@@ -209,8 +210,8 @@ public sealed class ConfigurationRecipe
     }
 
     /// <summary>
-    /// Reads a key. Optionally waits until its entity tag is not among the known ones, or until it is deleted. Without known tags, a
-    /// missing key is awaited until it is created.
+    /// Reads a key, optionally as a long poll. With <paramref name="known"/> tags, the call waits until the key has a different tag or does
+    /// not exist. Without them, it waits only if the key does not exist, until the key is created.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="version">A specific version to read without waiting; null for the newest.</param>

@@ -74,7 +74,10 @@ public sealed class ElectionRecipe
     /// </summary>
     /// <param name="name">The election; see <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
-    /// <param name="cancellationToken">Withdraws the candidacy. A lease that was granted concurrently is released.</param>
+    /// <param name="cancellationToken">
+    /// Withdraws the candidacy. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency
+    /// key.
+    /// </param>
     /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
     public async Task<CampaignResult> CampaignAsync(string name, CampaignOptions options, CancellationToken cancellationToken)
     {
@@ -195,7 +198,8 @@ public sealed class ElectionRecipe
     /// </param>
     /// <param name="key">The idempotency key; null for none. A retry with the same key also reports success.</param>
     /// <param name="principal">
-    /// The caller's authenticated identity; null if authentication is off. It breaks ties between candidates with the successor's name.
+    /// The caller's authenticated identity; null if authentication is off. If several candidates have the successor's name, one with this
+    /// principal is preferred.
     /// </param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
@@ -367,13 +371,17 @@ public sealed record CampaignOptions
     /// <summary>How long to wait to be elected. Default zero, range 0 to 10 min.</summary>
     public TimeSpan Wait { get; init; }
 
-    /// <summary>The highest is served first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.</summary>
+    /// <summary>
+    /// Candidates with a higher priority are elected first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.
+    /// </summary>
     public int Priority { get; init; }
 
     /// <summary>The idempotency key. Default none. A retry receives the same lease with its TTL restarted.</summary>
     public KeyedRequest? Key { get; init; }
 
-    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
+    /// <summary>
+    /// Reports whether the waiting client still responds. Default none: the client is assumed to respond until the request is cancelled.
+    /// </summary>
     public CallerLiveness? Liveness { get; init; }
 }
 

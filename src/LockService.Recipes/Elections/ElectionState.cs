@@ -30,7 +30,7 @@ public sealed record ElectionState(string Name, ElectionLeader? Leader, IReadOnl
 /// <param name="Value">The leader's published JSON value.</param>
 /// <param name="Term">Its term.</param>
 /// <param name="ElectedAt">The time of the election. Informational only.</param>
-/// <param name="Remaining">The approximate remaining TTL; null if the leader has no lease of this service.</param>
+/// <param name="Remaining">The approximate remaining TTL of the leader's lease.</param>
 public sealed record ElectionLeader(string Candidate, ReadOnlyMemory<byte> Value, long Term, DateTimeOffset ElectedAt, TimeSpan? Remaining);
 
 /// <summary>Something that happened in an election.</summary>

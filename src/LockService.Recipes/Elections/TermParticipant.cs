@@ -8,8 +8,9 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Elections;
 
 /// <summary>
-/// A transaction's condition on the term of an election. It uses the parent path of all elections as its resource, so it sorts first in the
-/// write: the leader's lease is checked before a release in the same transaction deletes it.
+/// A transaction's condition on the term of an election. Participants are written in the order of their resource paths, and this one uses
+/// the parent path of all elections so that it sorts before any of them. The leader's lease is therefore checked before a release in the
+/// same transaction deletes it.
 /// </summary>
 internal sealed class TermParticipant(LeaseStore leaseStore, LeaseResource election)
     : TransactionParticipant(LeaseResource.PathOf(election.Path))

@@ -43,7 +43,7 @@ internal sealed class ConflictRetry(
     /// </param>
     /// <param name="recover">Repairs the cause of a rejected notice, such as a missing parent znode.</param>
     /// <param name="deadline">The deadline for writing the notice.</param>
-    /// <param name="isUrgent">Asks after every conflict. Each request pauses the other instances, so this is for rare writes.</param>
+    /// <param name="isUrgent">If true, requests a turn after every conflict. That pauses the other instances, so use it rarely.</param>
     internal async Task AfterConflictAsync(
         string resource,
         TimeSpan writeTime,
@@ -58,7 +58,8 @@ internal sealed class ConflictRetry(
         {
             HasAsked = true;
 
-            // Under a resource name of its own, the request does not queue in the pipelines of contended resources.
+            // Give the notice a different resource name, so that it goes through the common commit pipeline instead of queueing with the
+            // conflicting writes in the pipelines for contended resources.
             var request = new AtomicWrite(resource + ResourceName.Reserved);
             addNotice(
                 request,

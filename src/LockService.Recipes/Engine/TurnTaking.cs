@@ -22,20 +22,30 @@ namespace LockService.Recipes.Engine;
 /// </remarks>
 internal sealed class TurnTaking
 {
-    /// <summary>Bounds every pause. Writes that would call for more mean that ZooKeeper is slow, which a pause cannot fix.</summary>
+    /// <summary>
+    /// The maximum length of any pause. Pauses are proportional to the duration of a write, so a longer pause would be computed only when
+    /// ZooKeeper itself is slow, and pausing does not help with that.
+    /// </summary>
     internal static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The length of a periodic turn while the resource is contended.</summary>
+    /// <summary>The number of writes after which a periodic writer pauses while the resource is contended.</summary>
     private const int WritesPerTurn = 8;
 
-    /// <summary>A periodic pause must cover another instance's read and write, which take about as long as two writes.</summary>
+    /// <summary>
+    /// The length of a periodic pause, as a multiple of the last write's duration. The pause must cover another instance's read and write,
+    /// which together take about as long as two writes.
+    /// </summary>
     private const double PauseInWrites = 2.5;
 
-    /// <summary>Bounds the turns of all other instances together, so that a waiting request gets its turn before its deadline.</summary>
+    /// <summary>
+    /// The longest time that an instance should wait while all other instances take one turn each. Turns are shortened to fit, so that a
+    /// waiting request is written before its deadline.
+    /// </summary>
     private static readonly TimeSpan s_maxRotation = TimeSpan.FromMilliseconds(700);
 
     /// <summary>
-    /// The length of a periodic turn without known contention. A starving instance leaves no trace, so the writer still pauses.
+    /// How long a periodic writer keeps writing before it pauses if it has seen no recent conflict. It must pause even then, because the
+    /// writer that wins every race sees no conflicts and cannot tell that another instance is starving.
     /// </summary>
     private static readonly TimeSpan s_uncontendedTurn = TimeSpan.FromMilliseconds(500);
 
@@ -83,7 +93,9 @@ internal sealed class TurnTaking
         return false;
     }
 
-    /// <summary>Applies a turn notice.</summary>
+    /// <summary>
+    /// Handles a turn notice: an instance's request that the other instances pause their writes, or the end of that request.
+    /// </summary>
     /// <param name="pause">The longest time to pause; zero if the requester has had its turn.</param>
     /// <param name="requesterWaited">
     /// The requester's <see cref="Waited"/>, if the notice carries it. An instance that has waited at least as long does not pause. So the

@@ -83,7 +83,7 @@ public sealed class FenceRecipe
     public async Task<long?> GetAsync(string resource, CancellationToken cancellationToken) =>
         (await _documents.GetAsync(resource, cancellationToken)).Content;
 
-    /// <summary>Lists fences by name, in ordinal order.</summary>
+    /// <summary>Lists fences, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
@@ -108,7 +108,7 @@ public sealed class FenceRecipe
 }
 
 /// <summary>The result of checking a token against a fence.</summary>
-/// <param name="Passed">False if a higher one has passed before.</param>
+/// <param name="Passed">False if a higher token has passed before.</param>
 /// <param name="Highest">The highest token that ever passed, this one included.</param>
 public readonly record struct FenceResult(bool Passed, long Highest);
 

@@ -107,7 +107,8 @@ internal sealed class AssignmentDispatcher(
         {
             foreach (KeyValuePair<string, AssignmentWriter> idle in _writers.Where(entry => entry.Value.IsIdle))
             {
-                // A request may have just obtained this writer, so the group can briefly have two. That is as safe as two instances.
+                // A request may have just obtained this writer, so the group can briefly have two writers. That is safe: version checks
+                // protect them from each other, as they do for writers on different instances.
                 _writers.TryRemove(idle);
             }
         }

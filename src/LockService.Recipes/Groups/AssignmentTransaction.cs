@@ -81,8 +81,8 @@ internal sealed class AssignmentTransaction(
             return false;
         }
 
-        // No token is higher than the zxid of the write that stored it. So this token exceeds all earlier ones, even those from before the
-        // group was deleted and re-created.
+        // The new token is one more than the zxid of the last write to the group's znode. Every earlier token was at most the zxid of the
+        // write that stored it, so the new token exceeds them all, even if the group was deleted and re-created in between.
         long token = Snapshot.Stat.ModifiedZxid + 1;
         _next = current.Apply(
             [.. requests.Select(request => (request.Caller, request.Released))],
@@ -115,7 +115,10 @@ internal sealed class AssignmentTransaction(
         requests.RemoveAll(isRejected);
     }
 
-    /// <summary>Returns the candidate if the stat of the group's znode confirms it, and otherwise reads the data and children.</summary>
+    /// <summary>
+    /// Returns the cached snapshot <paramref name="candidate"/> if the stat of the group's znode shows that neither its data nor its
+    /// children have changed. Otherwise reads the data and the children.
+    /// </summary>
     private async Task<AssignmentSnapshot> ReadAsync(
         ZooKeeperClient client,
         AssignmentSnapshot? candidate,

@@ -34,7 +34,10 @@ internal sealed class AssignmentWriter(
     /// <summary>The maximum number of requests in one batch, which bounds the time to apply them.</summary>
     private const int MaxBatchSize = GroupRecipe.MaxMembers;
 
-    /// <summary>A member learns of a revocation only when it polls. This interval lets a whole rebalance finish within 5 s.</summary>
+    /// <summary>
+    /// The normal interval at which members should poll for their assignment. A member learns of a revocation only when it polls, and this
+    /// interval lets a whole rebalance finish within 5 s.
+    /// </summary>
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>The poll interval of a member that is waiting for other members to release partitions.</summary>

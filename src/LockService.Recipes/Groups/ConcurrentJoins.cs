@@ -46,6 +46,9 @@ internal sealed class ConcurrentJoins
         }
     }
 
+    /// <summary>
+    /// Unregisters a join and releases its reservation. If the join added a member, remembers its zxid for concurrent joins.
+    /// </summary>
     /// <param name="group">The group's path.</param>
     /// <param name="hasReserved">Whether <see cref="TryReserve"/> succeeded for this join.</param>
     /// <param name="commitZxid">The zxid of the join's transaction; null if it is not known to have committed.</param>
@@ -60,7 +63,8 @@ internal sealed class ConcurrentJoins
                 counts.CommitZxids.Enqueue(zxid);
             }
 
-            // A read that has missed this many joins is rejected anyway.
+            // Keep only the latest MaxMembers commits. A join whose read has missed that many is rejected anyway, so older commits cannot
+            // change the result.
             if (counts.CommitZxids.Count > GroupRecipe.MaxMembers)
             {
                 counts.CommitZxids.Dequeue();

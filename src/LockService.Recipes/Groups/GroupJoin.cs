@@ -13,13 +13,14 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Groups;
 
 /// <summary>
-/// Executes one join. One transaction creates the member znode and the lease znode. If the member exists, the transaction updates its
-/// member znode and revokes its old lease instead.
+/// Executes one join. One transaction creates the member znode and the lease znode. If the member already exists, the transaction updates
+/// the member znode instead of creating it, and also revokes the old lease.
 /// </summary>
 /// <remarks>
 /// <see cref="TransactionRunner"/> runs the attempts and retries conflicts. A group is not a document, because every join would then read
 /// and rewrite the data of all members. A join reads only the stat of the group's znode and the znodes of its own member, so joins with
-/// different names do not conflict. <see cref="ConcurrentJoins"/> enforces the limit of members among them. One request owns each object.
+/// different names do not conflict. <see cref="ConcurrentJoins"/> keeps such concurrent joins within the member limit. Each request creates
+/// its own object.
 /// </remarks>
 internal sealed class GroupJoin(
     LeaseObserver observer,
@@ -119,7 +120,10 @@ internal sealed class GroupJoin(
         }
     }
 
-    /// <summary>Does its own reads, because the path of the old lease is known only after the member znode has been read.</summary>
+    /// <summary>
+    /// Reads the group, the member znode, and any old lease with its bound keys. The runner cannot do this in its single read, because the
+    /// path of the old lease is known only after the member znode has been read.
+    /// </summary>
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
         _snapshot = await store.ReadAsync(ReadSnapshotAsync, deadline);
@@ -179,7 +183,10 @@ internal sealed class GroupJoin(
         metrics.Granted(group.Path, clock.GetElapsedTime(_arrived));
     }
 
-    /// <summary>The client never receives this lease, but it must still be tracked so that it expires.</summary>
+    /// <summary>
+    /// Tracks the lease of a join that committed after its request stopped waiting. The client never receives this lease, but it must be
+    /// tracked so that it expires.
+    /// </summary>
     internal override void OnLateCommit(CommitResult written) => OnCommitted(written);
 
     private async Task<JoinSnapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken cancellationToken)

@@ -79,7 +79,10 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
         }
     }
 
-    /// <summary>Subscribers wait for members to expire, so their leases are prioritized. This method runs at least every 5 s.</summary>
+    /// <summary>
+    /// Publishes no events. Instead, it periodically marks the members' leases as awaited, so that an expired lease is ended ahead of any
+    /// backlog and subscribers learn of the expiry promptly. The base class calls this method at least every 5 s.
+    /// </summary>
     protected override TimeSpan? EmitDueEvents()
     {
         if (_nextPrioritization.HasPassed(clock))

@@ -41,7 +41,10 @@ internal sealed class LeaseCommands(
     LeaseKind kind
 )
 {
-    /// <summary>Stands in for the record of a single-resource lease, because a release needs nothing from it.</summary>
+    /// <summary>
+    /// A dummy record for releasing a lease on a single resource. Such a release uses none of the record's fields, so the read can be
+    /// skipped.
+    /// </summary>
     private static readonly LeaseRecord s_any = new() { Owner = "", Instance = "" };
 
     internal LeaseResource Resource(string name)
@@ -67,6 +70,9 @@ internal sealed class LeaseCommands(
     internal Task<AcquireResult> AcquireAsync(string name, LockMode mode, AcquireOptions options, CancellationToken cancellationToken) =>
         AcquireAsync([Resource(name)], [mode], options, cancellationToken);
 
+    /// <summary>
+    /// Acquires one lease on the given resources, or replays the grant of an earlier request with the same idempotency key.
+    /// </summary>
     /// <param name="resources">The resources, sorted by name.</param>
     /// <param name="modes">The mode for each resource.</param>
     /// <param name="options">The request.</param>
@@ -221,7 +227,8 @@ internal sealed class LeaseCommands(
     }
 
     /// <summary>
-    /// Returns the record that a release needs, or null if the lease has ended. Reads it only for multi-locks and group members.
+    /// Returns the lease record for a release: the cached record if there is one, and otherwise a dummy. Only an uncached multi-lock lease
+    /// or group member is read from ZooKeeper, and the result is null if that read finds no lease.
     /// </summary>
     private async Task<LeaseRecord?> FindAsync(Lease lease, Deadline deadline) =>
         observer.Known(lease.Path) is (_, HeldLease known) ? known.Record

@@ -121,10 +121,13 @@ internal sealed class LeaseMetrics
         }
     }
 
-    /// <summary>Whether a resource takes part in the ranking. Groups do not, because their members do not contend.</summary>
+    /// <summary>
+    /// Whether a resource is included in the ranking of the busiest resources (<see cref="Hot"/>). Groups are not, because their members do
+    /// not contend.
+    /// </summary>
     internal bool IsRanked(string directory) => KindOf(directory).IsRanked;
 
-    /// <summary>Limits a duration to the time window of the ranking.</summary>
+    /// <summary>Limits a duration to the time window over which the busiest resources are ranked.</summary>
     internal static TimeSpan WithinWindow(TimeSpan time) => time < HotResources.Window ? time : HotResources.Window;
 
     /// <summary>Selects the series for a path of the form <c>root/folder/name</c>.</summary>

@@ -8,10 +8,12 @@ public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEv
     /// <inheritdoc/>
     public override bool IsResync => Type == LockEventType.Resync;
 
-    /// <summary>The name of the holder or waiter; null for <see cref="LockEventType.Resync"/>, and for a lease whose end was missed.</summary>
+    /// <summary>
+    /// The name of the holder or waiter; null for <see cref="LockEventType.Resync"/>, and for a lease whose end was missed.
+    /// </summary>
     public string? Owner { get; init; }
 
-    /// <summary>Exclusive or shared; null for <see cref="LockEventType.Resync"/>, and for leases that are not of locks.</summary>
+    /// <summary>Exclusive or shared; null for <see cref="LockEventType.Resync"/>, and for semaphores.</summary>
     public LockMode? Mode { get; init; }
 
     /// <summary>The holder's fencing token; null if the event is not about a lease.</summary>
@@ -33,7 +35,8 @@ public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEv
     internal IReadOnlyList<string>? PoolMembers { get; init; }
 
     /// <summary>
-    /// The name of the lease's znode, which is a secret. In a resync event, it is set only if just this lease's events were missed.
+    /// The name of the lease's znode, which is a secret. In a resync event it names the one lease whose events were missed, and is null if
+    /// any events may have been missed.
     /// </summary>
     internal string? Lease { get; init; }
 }
@@ -64,7 +67,7 @@ public enum LockEventType
     /// <summary>A lease has expired.</summary>
     Expired,
 
-    /// <summary>The lock was revoked.</summary>
+    /// <summary>A lease was revoked by a force-release.</summary>
     Revoked,
 
     /// <summary>An election's leader has proclaimed a new value. Locks never have this event.</summary>

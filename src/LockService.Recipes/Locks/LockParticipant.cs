@@ -22,7 +22,7 @@ internal sealed class LockParticipant(
 
     internal override bool IsUsed => false;
 
-    /// <summary>The lock.</summary>
+    /// <summary>The lock's holders and waiters, as they were loaded.</summary>
     internal LockState State { get; private set; } = null!;
 
     /// <summary>

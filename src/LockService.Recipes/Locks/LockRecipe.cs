@@ -74,12 +74,15 @@ public sealed class LockRecipe
     /// <summary>Acquires the lock, waiting in arrival order for at most <see cref="AcquireOptions.Wait"/>.</summary>
     /// <param name="name">See <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
-    /// <param name="cancellationToken">Leaves the queue. A lease that was granted concurrently is released.</param>
+    /// <param name="cancellationToken">
+    /// Leaves the queue. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
+    /// </param>
     /// <exception cref="StoreUnavailableException">
     /// ZooKeeper is unavailable, or the waiter's session was lost. No lease was granted.
     /// </exception>
     /// <exception cref="EffectUnknownException">
-    /// A lease may have been granted. It is released in the background, or expires after one TTL at the latest.
+    /// A lease may have been granted. If so, it is kept for a retry with the same idempotency key, or released in the background if there
+    /// is no key. Unless it is renewed, it expires after one TTL.
     /// </exception>
     /// <exception cref="TooManyWaitersException">This instance or the lock's queue has reached its limit of waiters.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
@@ -173,8 +176,9 @@ public sealed class LockRecipe
         _leases.ReleaseAsync(_leases.Find(name, leaseId), key, reopens: reopens);
 
     /// <summary>
-    /// Revokes all leases on a lock and ends any lock delay or minimum hold time. Native clients are not affected. The holders' next
-    /// renewals fail, and the waiters are served in order. Cannot be cancelled.
+    /// Revokes all leases on a lock and ends any lock delay or minimum hold time that is already running. A revoked lease that has a lock
+    /// delay starts that delay. Curator and kazoo clients are not affected. The holders' next renewals fail, and the waiters are served in
+    /// order. Cannot be cancelled.
     /// </summary>
     /// <inheritdoc cref="RenewAsync" path="/exception"/>
     public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => _leases.ForceReleaseAsync(name, options);
@@ -297,7 +301,7 @@ public sealed class LockRecipe
     /// Subscribes to the events of one lease: <see cref="LockEventType.ExpiringSoon"/>, and its end as the last event. If this instance
     /// missed how the lease ended, it reports <see cref="LockEventType.Expired"/>. Dispose the subscription to stop.
     /// </summary>
-    /// <returns>Null if the lease has ended, was released, or never was.</returns>
+    /// <returns>Null if the lease has ended or never existed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public async Task<Subscription<LockEvent>?> ListenToLeaseAsync(string leaseId, CancellationToken cancellationToken)
@@ -309,7 +313,7 @@ public sealed class LockRecipe
         }
 
         FeedRegistry<LockEvent>.Listener listener = await ListenAsync(resource, cancellationToken);
-        // Take the log position before reading the lease, so that an end during the read is not missed.
+        // Take the log position before reading the lease, so that the event is not missed if the lease ends during the read.
         string from = listener.Feed.Log.IdOf(listener.Feed.Log.End);
         try
         {

@@ -64,7 +64,8 @@ public sealed class ManyLeases
     /// subscription to stop.
     /// </summary>
     /// <param name="lastEventId">
-    /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
+    /// The id of the last event received, to resume after it if it is still buffered; null to start with a resync event, which has no
+    /// fencing token.
     /// </param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
@@ -86,7 +87,7 @@ public sealed class ManyLeases
     /// <param name="key">The idempotency key; null for none. A retry renews again, but never shortens a lease.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was renewed.</exception>
-    /// <exception cref="EffectUnknownException">Some may have been renewed.</exception>
+    /// <exception cref="EffectUnknownException">Some of the leases may have been renewed.</exception>
     /// <exception cref="IdempotencyMismatchException">
     /// The idempotency key was used for a different request. Nothing was changed.
     /// </exception>
@@ -129,7 +130,7 @@ public sealed class ManyLeases
     /// <param name="leaseIds">1 to <see cref="MaxLeases"/> lease ids. Duplicates are ignored.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. No lease was released.</exception>
-    /// <exception cref="EffectUnknownException">Some may have been released.</exception>
+    /// <exception cref="EffectUnknownException">Some of the leases may have been released.</exception>
     /// <exception cref="IdempotencyMismatchException">
     /// The idempotency key was used for a different request. Nothing was changed.
     /// </exception>

@@ -36,12 +36,16 @@ public sealed class MultiLockRecipe
 
     internal MultiLockRecipe(LeaseCommandsFactory commandsFactory) => _leases = commandsFactory.Create(LeaseKind.MultiLock);
 
-    /// <summary>Acquires all of the locks, waiting in arrival order of each for at most <see cref="AcquireOptions.Wait"/>.</summary>
+    /// <summary>
+    /// Acquires all of the locks, waiting for at most <see cref="AcquireOptions.Wait"/>. Each lock serves its waiters in arrival order.
+    /// </summary>
     /// <param name="locks">1 to <see cref="MaxLocks"/> different locks, in any order.</param>
     /// <param name="options">
     /// The parameters of the request. The mode is ignored because each lock has its own; a lease id or a priority is not allowed.
     /// </param>
-    /// <param name="cancellationToken">Leaves the queues. A lease that was granted concurrently is released.</param>
+    /// <param name="cancellationToken">
+    /// Leaves the queues. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
+    /// </param>
     /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
     public Task<AcquireResult> AcquireAsync(
         IReadOnlyCollection<LockMember> locks,

@@ -91,7 +91,9 @@ public sealed class OnceRecipe
     /// <summary>Returns the value, or a lease that makes the caller its loader.</summary>
     /// <param name="key">The name of the value; see <see cref="ResourceName"/>.</param>
     /// <param name="options">The TTL, owner and metadata of the loader's lease, and how long to wait.</param>
-    /// <param name="cancellationToken">Stops waiting. A lease that was granted concurrently is released.</param>
+    /// <param name="cancellationToken">
+    /// Stops waiting. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
+    /// </param>
     /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
     public async Task<OnceResult> GetAsync(string key, AcquireOptions options, CancellationToken cancellationToken)
     {
@@ -186,7 +188,9 @@ public sealed class OnceRecipe
         );
     }
 
-    /// <summary>Step 3: waits until a value is published or the caller becomes the loader.</summary>
+    /// <summary>
+    /// Waits until a value is published, the caller becomes the loader, or the wait times out (step 3 in the class remarks).
+    /// </summary>
     private async Task<OnceResult> WaitAsync(string key, AcquireOptions options, long after, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -22,7 +22,9 @@ public sealed record LeasedMessage(
     TimeSpan Lease
 )
 {
-    /// <summary>The time of the run that enqueued the message; null if no schedule did.</summary>
+    /// <summary>
+    /// The scheduled time of the schedule run that enqueued the message; null if the message did not come from a schedule.
+    /// </summary>
     public DateTimeOffset? ScheduledAt { get; init; }
 
     internal static LeasedMessage Of(DeliveryId id, MessageContent content, int deliveryCount, TimeSpan lease) =>

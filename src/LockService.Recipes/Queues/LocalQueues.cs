@@ -45,7 +45,8 @@ internal sealed class LocalQueues(
         {
             foreach (KeyValuePair<string, LocalQueue> idle in _queues.Where(queue => queue.Value.IsIdle))
             {
-                // A request may have just obtained this object. It keeps working, like the state of another instance.
+                // A request may have just obtained the removed object. That is safe: its writes are version-checked, so the old object and
+                // its replacement interact like two instances of the service.
                 _queues.TryRemove(idle);
             }
         }

@@ -186,7 +186,8 @@ public sealed class QueueRecipe
         AcquireOptions.ThrowIfInvalidTtl(lease);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         cancellationToken.ThrowIfCancellationRequested();
-        // No quota rejects a redelivery, so the optional owner in the delivery history must not use up the last capacity.
+        // Omit the owner from the delivery history if the store is nearly full. A redelivery is exempt from the quotas, so this optional
+        // text could otherwise use up the remaining capacity.
         owner = _quotas.IsNearlyFull ? null : owner;
         return _idempotency.RunAsync(
             key,
@@ -254,7 +255,8 @@ public sealed class QueueRecipe
             await _sharedClock.KnownAsync(cancellationToken);
         }
 
-        // No quota rejects a nack, so its optional reason must not use up the last capacity.
+        // Omit the reason from the delivery history if the store is nearly full. A nack is exempt from the quotas, so this optional text
+        // could otherwise use up the remaining capacity.
         reason = _quotas.IsNearlyFull ? null : reason;
         return await ChangeLeasesAsync(
             name,
@@ -350,7 +352,8 @@ public sealed class QueueRecipe
     }
 
     /// <summary>
-    /// Reads a queue for the response to a change, and overlays that change in case another request has already replaced it.
+    /// Reads a queue's state for the response to a successful change. <paramref name="change"/> reapplies the change to the state that was
+    /// read, so that the response shows it even if another request has overwritten it since.
     /// </summary>
     private async Task<QueueState> ReadChangedAsync(string name, Func<QueueState?, QueueState> change, CancellationToken cancellationToken)
     {
@@ -360,7 +363,8 @@ public sealed class QueueRecipe
         }
         catch (StoreUnavailableException e)
         {
-            // StoreUnavailableException would mean that nothing was changed, but a write has already happened.
+            // The change is already committed, so do not rethrow StoreUnavailableException, which tells the client that nothing was
+            // changed.
             throw new EffectUnknownException("The queue was changed, but could not be read.", e);
         }
     }
@@ -405,7 +409,10 @@ public sealed class QueueRecipe
             : null;
     }
 
-    /// <summary>Whether the queue is paused according to this instance's cache, which an empty dequeue has just refreshed.</summary>
+    /// <summary>
+    /// Whether the queue is paused according to this instance's cache. The value may be stale, but is current right after a dequeue that
+    /// returned no messages, because that dequeue re-reads the queue.
+    /// </summary>
     public bool IsPaused(string name) => _queues.Find(name)?.Cache.Tail is { Record.IsPaused: true };
 
     private Task<IReadOnlyList<string>> ChangeLeasesAsync(

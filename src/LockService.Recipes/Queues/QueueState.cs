@@ -62,7 +62,9 @@ public sealed record SeenMessage(
     /// <summary>Its group; null if it has none.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>The time of the run that enqueued the message; null if no schedule did.</summary>
+    /// <summary>
+    /// The scheduled time of the schedule run that enqueued the message; null if the message did not come from a schedule.
+    /// </summary>
     public DateTimeOffset? ScheduledAt { get; init; }
 
     /// <summary>When the delay elapses, on ZooKeeper's wall clock; null if the message is not delayed.</summary>

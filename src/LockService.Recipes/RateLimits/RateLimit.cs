@@ -13,7 +13,8 @@ namespace LockService.Recipes.RateLimits;
 internal sealed record RateLimit(long LastTakenAt, ImmutableArray<RateMeter> Meters)
 {
     /// <summary>
-    /// Beyond this, the meter that would expire first is dropped. The remaining meters have been charged with its tokens.
+    /// The maximum number of meters per limit. If another policy is used, the meter that would expire first is dropped. Its tokens still
+    /// count, because every take is charged to all meters.
     /// </summary>
     internal const int MaxMeters = 4;
 
@@ -99,7 +100,8 @@ internal sealed record RateLimit(long LastTakenAt, ImmutableArray<RateMeter> Met
             return Advance(meter.WithPolicy(policy), time);
         }
 
-        // The times of the individual takes cannot be carried over. Dating all of them at the last take errs on the strict side.
+        // The new policy uses another algorithm or calendar period, so the times of the individual takes cannot be carried over. Treat all
+        // tokens as taken at the time of the last take, which can only make the limit stricter.
         long now = time.For(policy);
         long used = Math.Min(Advance(meter, time).Used, policy.Capacity);
         return used > 0 ? RateMeter.Unused(policy, now - SinceLastTakeMs(time)).Charge(used).AdvanceTo(now) : RateMeter.Unused(policy, now);

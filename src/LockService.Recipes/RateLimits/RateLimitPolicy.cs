@@ -15,7 +15,9 @@ internal readonly record struct RateLimitPolicy(long Limit, long WindowMs, long?
     /// <summary>The most tokens that can be taken at once.</summary>
     internal long Capacity => Burst ?? Limit;
 
-    /// <summary>When tokens taken at a time stop counting in a window or period.</summary>
+    /// <summary>
+    /// The time at which tokens taken at <paramref name="takenAt"/> stop counting: one window later, or at the end of the calendar period.
+    /// </summary>
     internal long ExpiryOf(long takenAt) => Period?.EndOf(takenAt) ?? takenAt + WindowMs;
 
     /// <summary>

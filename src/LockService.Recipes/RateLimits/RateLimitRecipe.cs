@@ -29,16 +29,17 @@ namespace LockService.Recipes.RateLimits;
 /// in arrival order across instances, and need no znode.</item>
 /// <item>A waiter that leaves cancels its reservation, unless it has an idempotency key and may retry. The reservations of an instance that
 /// crashes are lost.</item>
-/// <item>A refund or reset moves all reservations forward and notifies the waiters, which then read their new due time.</item>
+/// <item>A refund or reset makes all reservations due earlier and notifies the waiters, which then read their new due time.</item>
 /// <item>The sweep deletes limits in which no token counts any more.</item>
 /// </list>
 /// <para>
-/// Sources: <see cref="SlidingWindow"/> and <see cref="TokenBucket"/> name theirs. Time is handled like Spanner's commit wait: a take is
-/// decided at the upper bound of the <see cref="SharedClock"/>, and the response is held until the lower bound has reached the due time.
+/// Sources: see <see cref="SlidingWindow"/> and <see cref="TokenBucket"/>. Time is handled like Spanner's commit wait: a take is decided at
+/// the upper bound of the <see cref="SharedClock"/>, and the response is held until the lower bound has reached the due time.
 /// </para>
 /// <para>
-/// Not guaranteed: a take from several limits counts in each from its own due time, although the caller is released at the latest of them.
-/// Likewise, a waiter whose instance misses a refund is released at its original due time. Both may act together with later callers.
+/// Not guaranteed: in two cases a caller is released later than its tokens are counted, so its work can coincide with that of later callers
+/// and exceed the limit. A take from several limits counts in each limit from that limit's due time, but the caller is released at the
+/// latest due time. And a waiter whose instance misses a refund notice is released at its original due time.
 /// </para>
 /// </remarks>
 public sealed class RateLimitRecipe
@@ -46,7 +47,9 @@ public sealed class RateLimitRecipe
     /// <summary>The maximum number of limits in one request.</summary>
     public const int MaxAtOnce = 100;
 
-    /// <summary>How much longer a waiter waits if the shared clock ran slower than its local timer.</summary>
+    /// <summary>
+    /// The longest additional wait, in milliseconds, if a waiter's local timer fires before the shared clock has reached the due time.
+    /// </summary>
     private const long MaxExtraWaitMs = 100;
 
     private readonly TransactionRunner _transactions;
@@ -83,10 +86,10 @@ public sealed class RateLimitRecipe
         sweeps.Add("the limits", _documents.SweepAsync);
     }
 
-    /// <summary>The time at which takes are decided.</summary>
+    /// <summary>The present time, using the upper bound of the shared clock. Takes are decided at this time.</summary>
     private RateLimitTime Latest => new(_sharedClock.Latest, _sharedClock.WallMs);
 
-    /// <summary>The time that has certainly been reached.</summary>
+    /// <summary>The present time, using the lower bound of the shared clock. This time has certainly been reached.</summary>
     private RateLimitTime Now => new(_sharedClock.Now, _sharedClock.WallMs);
 
     /// <summary>Takes tokens from a limit, waiting up to <see cref="TakeOptions.Wait"/> for them.</summary>
@@ -196,7 +199,10 @@ public sealed class RateLimitRecipe
         );
     }
 
-    /// <summary>Step 4.</summary>
+    /// <summary>
+    /// Applies a refund or reset to a limit, and notifies the waiters if their reservations are now due earlier (step 4 in the class
+    /// remarks). Returns false if the limit had no stored state.
+    /// </summary>
     private async Task<bool> RefundAsync(
         string name,
         Func<RateLimit, RateLimit?> refund,
@@ -266,7 +272,10 @@ public sealed class RateLimitRecipe
         }
     }
 
-    /// <summary>Subscribes before the take, so that no refund between the take and the wait is missed.</summary>
+    /// <summary>
+    /// Subscribes to refund notices if the request may wait. Call it before the take, so that no refund between the take and the wait is
+    /// missed.
+    /// </summary>
     private async ValueTask<RefundListener> ListenForRefundsAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         new(
             wait == TimeSpan.Zero
@@ -275,8 +284,9 @@ public sealed class RateLimitRecipe
         );
 
     /// <summary>
-    /// Steps 2 and 3: waits until all tokens are due. A take without a reservation may wait briefly too, if it was decided at a time that
-    /// this instance has not certainly reached.
+    /// Waits until all tokens are due, and cancels the reservations if a caller without an idempotency key leaves (steps 2 and 3 in the
+    /// class remarks). Even a take without a reservation may wait briefly, until the lower bound of the shared clock reaches the time at
+    /// which the take was decided.
     /// </summary>
     /// <returns>The outcomes, updated for refunds.</returns>
     private async Task<TakeOutcome[]> WaitUntilDueAsync(
@@ -290,7 +300,7 @@ public sealed class RateLimitRecipe
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _lifetime.Draining);
         long started = _clock.GetTimestamp();
 
-        // A retry may have missed a refund while it was disconnected.
+        // A retry with the same idempotency key re-reads its due times first, because a refund may have happened between the attempts.
         bool mustRefresh = key is { Replayed: true };
         long remainingMs = RemainingMs();
         while (remainingMs > 0)
@@ -317,7 +327,8 @@ public sealed class RateLimitRecipe
             remainingMs = RemainingMs();
             if (!wasRefunded && remainingMs > Math.Min(waitedMs / 2, MaxExtraWaitMs))
             {
-                // The shared clock has stopped, as it does while ZooKeeper is unavailable. The whole wait has passed in real time.
+                // The shared clock has stopped, as it does while ZooKeeper is unavailable. Stop waiting, because the local timer shows that
+                // the whole wait has passed.
                 break;
             }
         }

@@ -8,8 +8,8 @@ namespace LockService.Recipes.RateLimits;
 internal abstract record RateMeter(long At, RateLimitPolicy Policy)
 {
     /// <summary>
-    /// The total time by which refunds have moved reservations forward. A waiter subtracts the increase since its own reservation from its
-    /// due time, so the znode need not list the waiters.
+    /// The total milliseconds by which refunds have made reservations due earlier. A waiter computes its new due time by subtracting how
+    /// much this value has grown since it reserved, so the znode need not list the waiters.
     /// </summary>
     internal long ShiftMs { get; init; }
 
@@ -33,7 +33,8 @@ internal abstract record RateMeter(long At, RateLimitPolicy Policy)
         policy.Burst is { } burst ? new TokenBucket(burst * TokenBucket.Scale, now, policy) : new SlidingWindow(now, policy, []);
 
     /// <summary>
-    /// Lets time pass. A meter never moves backwards: if this instance's clock is behind that of the last writer, nothing is refilled.
+    /// Returns the meter as it is at <paramref name="now"/>, with tokens expired or refilled. A meter never moves backwards: if this
+    /// instance's clock is behind that of the last writer, nothing is refilled.
     /// </summary>
     internal abstract RateMeter AdvanceTo(long now);
 
@@ -49,7 +50,10 @@ internal abstract record RateMeter(long At, RateLimitPolicy Policy)
     /// <summary>Counts tokens that were taken under another policy. They count from <see cref="At"/> and reserve nothing.</summary>
     internal abstract RateMeter Charge(long cost);
 
-    /// <summary>Returns granted tokens. All reservations move forward by the same time, so they keep their order and spacing.</summary>
+    /// <summary>
+    /// Gives granted tokens back to the meter. All reservations become due earlier by the same amount, so they keep their order and
+    /// spacing.
+    /// </summary>
     internal abstract RateMeter Refund(long cost);
 
     /// <summary>Removes the reservation of a waiter that has left.</summary>

@@ -18,11 +18,14 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
 {
     private const int MaxEntries = 32;
 
-    /// <summary>Beyond this, reservations are merged too, and can no longer be cancelled individually.</summary>
+    /// <summary>
+    /// The log length beyond which reservations are merged too. Merged reservations can no longer be cancelled individually.
+    /// </summary>
     private const int MaxEntriesWithReservations = 4 * MaxEntries;
 
     /// <summary>
-    /// The entry of the calendar period that the wall clock left last. It counts again if the clock returns to that period.
+    /// The log entry of the calendar period that the wall clock most recently moved out of. Its tokens count again if a clock correction
+    /// returns to that period.
     /// </summary>
     internal LogEntry LeftPeriod { get; init; }
 
@@ -94,7 +97,8 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
         LogEntry[] reserved = [.. Log.Skip(granted.Length)];
         if (granted.Length == 0)
         {
-            // Compaction has merged the granted entries into the first reservation. The waiters lose less than one window.
+            // No granted entry is left to refund, for example because compaction has merged them into the first reservation. Skipping the
+            // refund costs the waiters less than one window.
             return this;
         }
 
@@ -140,7 +144,9 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
         return sum;
     }
 
-    /// <summary>The time under which tokens granted at a time are logged.</summary>
+    /// <summary>
+    /// The timestamp of the log entry for a grant: the start of its calendar period, or the grant time itself for a window.
+    /// </summary>
     private long EntryTime(long grantedAt) => Policy.Period?.StartOf(grantedAt) ?? grantedAt;
 
     private SlidingWindow Add(LogEntry entry)
@@ -159,7 +165,8 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
     }
 
     /// <summary>
-    /// The earliest time, not before <see cref="RateMeter.At"/>, at which at most this many of the entries' tokens count.
+    /// The earliest time, not before <see cref="RateMeter.At"/>, at which enough entries have expired that no more than
+    /// <paramref name="tokens"/> tokens still count.
     /// </summary>
     private long WhenAtMost(ReadOnlySpan<LogEntry> entries, long tokens)
     {
@@ -174,7 +181,7 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
         return time;
     }
 
-    /// <summary>How far all reservations can move forward together before one of them would exceed the limit.</summary>
+    /// <summary>The most milliseconds by which all reservations can be made due earlier without any of them exceeding the limit.</summary>
     private long MaxShift(LogEntry[] granted, LogEntry[] reserved)
     {
         long shift = reserved.Length == 0 ? 0 : long.MaxValue;

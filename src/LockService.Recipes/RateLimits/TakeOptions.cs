@@ -4,7 +4,8 @@ using LockService.Recipes.Engine.Documents;
 namespace LockService.Recipes.RateLimits;
 
 /// <summary>
-/// How many tokens to take from a rate limit, and the limit to check against. Other parameters never erase earlier takes.
+/// How many tokens to take from a rate limit, and the limit to check against. Tokens that were taken under the same name with a different
+/// limit, window or burst still count.
 /// </summary>
 public sealed record TakeOptions
 {

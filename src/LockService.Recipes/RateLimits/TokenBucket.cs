@@ -58,20 +58,24 @@ internal sealed record TokenBucket(long Level, long At, RateLimitPolicy Policy) 
         return this with { Level = level, Reserved = level < 0 ? Reserved.Add(cost) : default };
     }
 
-    /// <summary>The level stops at zero. Otherwise traffic under a faster policy would build up a debt without bound.</summary>
+    /// <summary>
+    /// Deducts tokens that were taken under another policy, but does not lower the level below zero. Otherwise traffic under a faster
+    /// policy would build up a debt without bound.
+    /// </summary>
     internal override RateMeter Charge(long cost) => this with { Level = Math.Max(Level - (cost * Scale), Math.Min(Level, 0)) };
 
     internal override RateMeter Refund(long cost)
     {
-        // Part of the first waiter's tokens may already have been refilled. That part occupies the bucket, or the burst would be exceeded.
+        // Limit the refund to the free space in the bucket. Tokens already refilled for the first waiter do not show in the negative level,
+        // but must count as being in the bucket; otherwise the refund could exceed the burst.
         long space = Math.Max(0, FullLevel - (HasReservations ? Reserved.MaxRefilledForFirst(Level) : Level));
         long added = (long)Int128.Min((Int128)cost * Scale, space);
         return this with { Level = Level + added, ShiftMs = ShiftMs + (HasReservations ? TimeToRefill(added) : 0) };
     }
 
     /// <summary>
-    /// Only the last reservation can be cancelled. Later waiters keep their due times, so a new request that received the freed tokens
-    /// would be served at the same time as one of them.
+    /// Cancels a reservation if it is the last one; otherwise returns null. The waiters behind an earlier reservation would keep their due
+    /// times, so a new request that received the freed tokens would be served at the same time as one of them.
     /// </summary>
     internal override RateMeter? CancelReservation(long cost, long due) =>
         LastDueAt > due + RoundingMs ? null : this with { Level = Math.Min(Level + (cost * Scale), FullLevel) };

@@ -14,13 +14,17 @@ namespace LockService.Recipes.Schedules;
 /// <param name="Account">The account that is charged for the schedule and its messages; null for none.</param>
 internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Progress, string? Account)
 {
-    /// <summary>A run that is later than this counts as missed. Restarting an instance or replacing a session takes less.</summary>
+    /// <summary>
+    /// How late a run may be before it counts as missed. It is longer than an instance restart or a session replacement takes.
+    /// </summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
-    /// <summary>As in Vixie cron, a clock that steps back by more than this is taken to have been corrected.</summary>
+    /// <summary>
+    /// If the wall clock steps back by more than this, the step counts as a clock correction and cron runs may repeat, as in Vixie cron.
+    /// </summary>
     private static readonly TimeSpan s_correction = TimeSpan.FromHours(3);
 
-    /// <summary>Cronos computes occurrences only up to the end of the 25th century.</summary>
+    /// <summary>The latest valid cursor. Cronos computes occurrences only up to the end of the 25th century.</summary>
     private static readonly DateTimeOffset s_maxCursor = new(2400, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     internal static DocumentKind<Schedule?, ScheduleProgress> Kind { get; } =
@@ -47,7 +51,10 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
         return new Schedule(settings, keepsTimes ? progress : progress.RestartedAt(now), account);
     }
 
-    /// <summary>Says why this version cannot run the schedule, which a newer version may have written; null if it can.</summary>
+    /// <summary>
+    /// Returns why this version of the service cannot run the schedule; null if it can. The schedule may have been written by a newer
+    /// version.
+    /// </summary>
     internal string? FindError()
     {
         if (!ResourceName.IsValid(Settings.Queue))
@@ -74,7 +81,9 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
 
     internal Schedule Pause() => this with { Progress = Progress with { IsPaused = true } };
 
-    /// <summary>Runs that fell into the pause are dropped. They count neither as missed nor as skipped.</summary>
+    /// <summary>
+    /// Returns the schedule resumed. Runs that were due during the pause are dropped, and count neither as missed nor as skipped.
+    /// </summary>
     internal Schedule Resume(DateTimeOffset now)
     {
         ScheduleProgress progress = Progress with { IsPaused = false };
@@ -102,7 +111,8 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
         {
             if (Progress.HandledAhead is { } handled && due <= handled.To && handled.To <= now)
             {
-                // The clock was behind for a while and has returned. The runs in between were handled before it stepped back.
+                // The wall clock had stepped back and has now jumped forward again. The runs up to handled.To were handled before the step
+                // back, so pass over them without counting them as missed.
                 return (this with { Progress = Progress with { Cursor = handled.To, HandledAhead = null, Unhandled = null } }, false);
             }
 
@@ -125,11 +135,13 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
     }
 
     /// <summary>
-    /// Moves the cursor back after the wall clock has stepped back, so that the schedule does not fall silent until then.
+    /// Moves the cursor back after the wall clock has stepped back. Otherwise the schedule would not run until the clock reached the old
+    /// cursor again.
     /// </summary>
     /// <remarks>
-    /// Intervals restart from the present, and so do cron expressions after a correction of more than three hours. After a smaller step, a
-    /// cron expression never repeats a run: it goes back only to the runs that the preceding jump forward passed over.
+    /// An interval restarts from the present, and so does a cron expression after a step back of more than three hours. After a smaller
+    /// step, a cron expression never repeats a run: the cursor moves back only into <see cref="ScheduleProgress.Unhandled"/>, the runs that
+    /// were passed over, for example when the clock jumped ahead.
     /// </remarks>
     /// <returns>Null if the cursor stays where it is.</returns>
     internal Schedule? RewindTo(DateTimeOffset now)
@@ -142,7 +154,8 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
 
         if (Settings.Times.Interval is not null || cursor - now > s_correction)
         {
-            // The range is empty. Its end lets Run recognize a clock that returns to where it was.
+            // HandledAhead is an empty range here, so it suppresses no run. It only records the old cursor, so that Run does not count
+            // missed runs if the clock jumps forward to that time again.
             return this with { Progress = Progress.RestartedAt(now) with { HandledAhead = new TimeRange(cursor, cursor) } };
         }
 
@@ -151,7 +164,8 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
             return null;
         }
 
-        // A range left by an earlier step back is merged in, unless it is the empty one above.
+        // If an earlier step back left a handled range that ends after the cursor, extend the new range to its end. The empty range that a
+        // restart records (see above) does not count.
         DateTimeOffset handledTo = Progress.HandledAhead is { IsEmpty: false } earlier && earlier.To > cursor ? earlier.To : cursor;
         return this with
         {

@@ -7,8 +7,8 @@ using LockService.Recipes.Store.Quotas;
 namespace LockService.Recipes.Schedules;
 
 /// <summary>
-/// How many schedules each account has. It is written in the transaction that creates, removes or takes over a schedule, so its version
-/// check keeps concurrent requests from all passing the limit check on the same count.
+/// How many schedules each account has. The counts are written with a version check in the transaction that creates or removes a schedule
+/// or changes its account, so concurrent requests cannot together exceed the limit.
 /// </summary>
 /// <param name="ByAccount">Positive counts only. Schedules without an account are counted under the empty string.</param>
 internal sealed record ScheduleCounts(IReadOnlyDictionary<string, int> ByAccount)

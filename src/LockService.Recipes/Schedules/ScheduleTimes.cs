@@ -5,7 +5,7 @@ namespace LockService.Recipes.Schedules;
 /// <summary>When a schedule runs: at the occurrences of a cron expression in a time zone, or at a fixed interval.</summary>
 public sealed record ScheduleTimes
 {
-    /// <summary>Counting the occurrences of a cron expression takes one step each, so the count stops here.</summary>
+    /// <summary>The maximum number of missed cron runs that are counted, because each occurrence has to be computed separately.</summary>
     private const int MaxCounted = 1_000;
 
     /// <summary>The cron expression; null for an interval.</summary>
@@ -18,10 +18,13 @@ public sealed record ScheduleTimes
     public TimeSpan? Interval { get; init; }
 
     /// <summary>Validates a cron expression.</summary>
-    /// <returns>Sentences that say what is wrong, with the equivalent of an AWS or Quartz expression; null if it is valid.</returns>
+    /// <returns>Null if the expression is valid. Otherwise the error text, which for an AWS or Quartz expression suggests the crontab
+    /// equivalent.</returns>
     public static string? ErrorInCron(string cron) => Crontab.TryParse(cron, out _, out string? error) ? null : error;
 
-    /// <summary>Says why the times cannot be evaluated; null if they can. The other methods require that they can.</summary>
+    /// <summary>
+    /// Returns why the times cannot be evaluated; null if they can. Call the other instance methods only if this returns null.
+    /// </summary>
     internal string? FindError()
     {
         if (Interval is { } interval)

@@ -23,7 +23,9 @@ internal sealed partial class Scheduler(
     ILogger<Scheduler> logger
 ) : IAsyncDisposable
 {
-    /// <summary>The head start of the elected instance, which avoids version conflicts on every run.</summary>
+    /// <summary>
+    /// How long the other instances wait after a run is due, so that they do not conflict with the elected instance on every run.
+    /// </summary>
     private static readonly TimeSpan s_headStart = TimeSpan.FromSeconds(1);
 
     /// <summary>The wall clock is read at least this often, to follow adjustments that are too small to count as a jump.</summary>
@@ -89,7 +91,10 @@ internal sealed partial class Scheduler(
         await watch.Changed.WaitAsync(stop);
     }
 
-    /// <summary>Reads a schedule and serves it until its znode changes, which every run causes.</summary>
+    /// <summary>
+    /// Reads a schedule and executes its run when it is due. Returns when the schedule's znode changes, as it does with every run; the
+    /// caller then calls this method again.
+    /// </summary>
     private async Task WatchScheduleAsync(string znode, Func<bool> elected, CancellationToken stop)
     {
         ZooKeeperClient client = await sessions.ConnectedAsync(stop);
@@ -152,7 +157,8 @@ internal sealed partial class Scheduler(
                 }
             }
 
-            // After a write by any instance the watch ends this wait at once. Otherwise a due run is blocked and is tried again.
+            // A run or rewind was just due. If any instance committed it, the watch fires and ends the wait at once. Otherwise it was
+            // blocked, for example by a full queue, and is retried after the pause.
             if (wait <= TimeSpan.Zero)
             {
                 wait = s_retryPause;
@@ -164,7 +170,8 @@ internal sealed partial class Scheduler(
 
     private async Task WaitAsync(Watch watch, Task clockJump, TimeSpan timeout, CancellationToken stop)
     {
-        // The delay is one of the alternatives so that WhenAny always completes and unregisters from the long-lived tasks.
+        // Pass the timeout to WhenAny as a task instead of using WaitAsync. WhenAny then always completes and removes its continuations
+        // from the two long-lived tasks, where they would otherwise accumulate.
         using var done = CancellationTokenSource.CreateLinkedTokenSource(stop);
         await Task.WhenAny(watch.Changed, clockJump, Task.Delay(timeout, clock, done.Token));
         await done.CancelAsync();

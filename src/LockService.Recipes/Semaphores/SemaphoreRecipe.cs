@@ -135,7 +135,9 @@ public sealed class SemaphoreRecipe
     /// <summary>Acquires permits, waiting in arrival order for at most <see cref="PermitOptions.Wait"/>.</summary>
     /// <param name="name">The semaphore; see <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
-    /// <param name="cancellationToken">Leaves the queue. A lease that was granted concurrently is released.</param>
+    /// <param name="cancellationToken">
+    /// Leaves the queue. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency key.
+    /// </param>
     /// <inheritdoc cref="LockRecipe.AcquireAsync" path="/exception"/>
     public async Task<PermitResult> AcquireAsync(string name, PermitOptions options, CancellationToken cancellationToken)
     {
@@ -269,7 +271,10 @@ public sealed class SemaphoreRecipe
         );
     }
 
-    /// <summary>Removes the limit, drops the waiters and ends the leases in one transaction, if the leases fit into one.</summary>
+    /// <summary>
+    /// Removes the limit, drops the waiters and ends the leases in one transaction. Leases beyond <see cref="ForceRelease.MaxAtOnce"/> are
+    /// ended in further transactions.
+    /// </summary>
     private async Task<RemoveResult> TryRemoveAsync(
         LeaseResource resource,
         ForceReleaseOptions? force,
@@ -302,7 +307,8 @@ public sealed class SemaphoreRecipe
                 record?.AddTo(unit, "true"u8);
                 if (record is not null && before.Holders.Length > ForceRelease.MaxAtOnce)
                 {
-                    // This only proves that there is no record yet. The last transaction creates it.
+                    // More transactions follow, and the last one must create the idempotency record. Creating and deleting the record here
+                    // only checks that it does not exist yet.
                     unit.Delete(record.Path, -1);
                 }
             },
@@ -365,8 +371,8 @@ public sealed record PermitOptions
     public int Permits { get; init; } = 1;
 
     /// <summary>
-    /// The expected limit, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>. Default none. A missing semaphore is created with this limit
-    /// and lasts while it is in use. If the semaphore has a different limit, the request is rejected.
+    /// The expected limit, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>. Default none. A missing semaphore is created with this
+    /// limit and lasts while it is in use. If the semaphore has a different limit, the request is rejected.
     /// </summary>
     public int? Limit { get; init; }
 
@@ -375,14 +381,16 @@ public sealed record PermitOptions
 
     /// <summary>
     /// The id of a lease that the caller already holds. That lease is renewed for <see cref="Ttl"/> (never shortened) and returned, and no
-    /// further permits are taken. Only the TTL and the idempotency key apply then. Default none.
+    /// further permits are taken. If this is set, all other options except the TTL and the idempotency key are ignored. Default none.
     /// </summary>
     public string? LeaseId { get; init; }
 
     /// <summary>How long to wait in the queue. Default zero, range 0 to 10 min.</summary>
     public TimeSpan Wait { get; init; }
 
-    /// <summary>The highest is served first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.</summary>
+    /// <summary>
+    /// Waiters with a higher priority are served first. Default 0, range 0 to 9; see <see cref="AcquireOptions.Priority"/>.
+    /// </summary>
     public int Priority { get; init; }
 
     /// <summary>A display name for the holder, 1 to 200 characters.</summary>
@@ -397,7 +405,9 @@ public sealed record PermitOptions
     /// <summary>The idempotency key. Default none. A retry receives the same lease with its TTL restarted.</summary>
     public KeyedRequest? Key { get; init; }
 
-    /// <summary>Reports whether the waiting client still responds. By default it is assumed to until the request is cancelled.</summary>
+    /// <summary>
+    /// Reports whether the waiting client still responds. Default none: the client is assumed to respond until the request is cancelled.
+    /// </summary>
     public CallerLiveness? Liveness { get; init; }
 }
 

@@ -29,7 +29,8 @@ internal static class NodeTree
             }
             catch (RequestRejectedException e) when (e.Code == ErrorCode.NoNode && path.LastIndexOf('/') > 0)
             {
-                // Ancestors get the layout version as their data, because one of them may be a root that was deleted.
+                // Create the missing parent. Every ancestor gets the layout version as its data, because the missing ancestor may be the
+                // service's root znode, which must carry that version.
                 await EnsureAsync(client, path[..path.LastIndexOf('/')], StoreLayout.Mark, cancellationToken);
             }
         }

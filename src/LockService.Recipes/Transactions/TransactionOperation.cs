@@ -120,7 +120,9 @@ public enum OperationRejection
     /// <summary>The queue is full.</summary>
     QueueFull,
 
-    /// <summary>A higher token has passed; <see cref="OperationResult.Value"/> is the highest.</summary>
+    /// <summary>
+    /// The fence has already accepted a higher fencing token; <see cref="OperationResult.Value"/> is the highest accepted token.
+    /// </summary>
     StaleToken,
 
     /// <summary>There is nothing to remove.</summary>
@@ -145,13 +147,13 @@ public sealed record OperationResult
     /// <summary>The ids of the enqueued messages.</summary>
     public IReadOnlyList<string>? MessageIds { get; init; }
 
-    /// <summary>A configuration key; null if there is none.</summary>
+    /// <summary>The state of the configuration key that was read or written; null if the key does not exist.</summary>
     public ConfigState? Config { get; init; }
 
     /// <summary>The body of the configuration key, if it was read.</summary>
     public ReadOnlyMemory<byte>? Body { get; init; }
 
-    /// <summary>A lock.</summary>
+    /// <summary>The state of the lock that was read.</summary>
     [JsonIgnore]
     public LockState? Lock { get; init; }
 

@@ -56,7 +56,8 @@ internal sealed class TransactionParts
         _reads = reads;
         _options = options;
         (_counters, _fences, _configuration, _queues, _locks) = (counters, fences, configuration, queues, locks);
-        // Releases come first, because the first use of a lease creates its participant, and only a release enlists the lease's queues.
+        // Prepare the releases first. A lease's participant is created when the lease is first used, and it includes the wait queues of the
+        // lease's resources, which a release needs, only if that first use is a release.
         foreach (TransactionOperation operation in operations.OrderBy(one => one is not TransactionOperation.Release))
         {
             Prepare(operation, operations);
@@ -278,14 +279,15 @@ internal sealed class TransactionParts
         PartOf($"lock {name}", () => new LockParticipant(_leaseStore, _leaseReader, _store, _reads, _leaseStore.Of(LeaseKind.Lock)[name]));
 
     /// <summary>
-    /// Returns the participant for a lease; null if the id is malformed. For a released lease, the first call must say so.
+    /// Returns the participant for a lease, creating it on the first call; null if the id is malformed. If the transaction releases the
+    /// lease, the first call must pass true for <paramref name="isReleased"/>, because later calls ignore that argument.
     /// </summary>
     private LeaseParticipant? Holder(string leaseId, bool isReleased = false) =>
         Lease.Parse(_options.Root, leaseId) is { } lease
             ? PartOf($"lease {lease.Path}", () => _leaseParticipants.Create(lease, isReleased ? QueuesOf(lease) : []))
             : null;
 
-    /// <summary>The participants for the queues of all resources that the lease holds.</summary>
+    /// <summary>The participants for the wait queues of all resources that the lease holds.</summary>
     private DocumentParticipant<LeaseQueue?, bool>[] QueuesOf(Lease lease) =>
         lease.Resource.Kind == LeaseKind.Group
             ? []

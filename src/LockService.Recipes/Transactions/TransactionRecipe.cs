@@ -51,7 +51,7 @@ public sealed class TransactionRecipe
     /// </summary>
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The maximum random pause before a read-only transaction retries a snapshot that a concurrent write has invalidated.</summary>
+    /// <summary>The maximum random pause before a read-only transaction retries a snapshot invalidated by a concurrent write.</summary>
     private static readonly TimeSpan s_maxSnapshotPause = TimeSpan.FromMilliseconds(40);
 
     private readonly LeaseParticipantFactory _leaseParticipants;
@@ -304,7 +304,9 @@ public sealed class TransactionRecipe
         throw new StoreUnavailableException("The resources kept changing, so no consistent snapshot could be read in time.");
     }
 
-    /// <summary>Looks up which locks each released multi-lock lease holds, by lease id.</summary>
+    /// <summary>
+    /// For each lease to be released that holds several locks, reads which locks it holds. The result is keyed by lease id.
+    /// </summary>
     private async Task<IReadOnlyDictionary<string, IReadOnlyList<LockMember>>> FindLocksAsync(
         IEnumerable<TransactionOperation.Release> releases,
         Deadline deadline

@@ -18,8 +18,8 @@ internal readonly struct CreateMessage(
     public CreatedNode ReadFrom(ref JuteReader reader) => new(chroot.Strip(reader.ReadString()), reader.ReadStat());
 
     /// <summary>
-    /// Containers and TTL znodes need their own opcodes. With create2, the server silently creates a plain znode instead of a container,
-    /// and rejects a TTL mode.
+    /// Returns the opcode for a create mode. Containers and TTL znodes need their own opcodes: with create2, the server silently creates a
+    /// plain znode instead of a container, and rejects a TTL mode.
     /// </summary>
     internal static OpCode OpCodeOf(CreateMode mode) =>
         mode switch

@@ -45,8 +45,8 @@ internal sealed partial class ConnectionReader(RequestQueue queue, WatchTable wa
                 PendingRequest request = queue.DequeueForReply(xid);
                 liveness.Answered(request.SentAt);
                 LastZxid = Math.Max(LastZxid, zxid);
-                // If Complete throws on a malformed reply, the request stays pending until FailInFlight runs. Failing it here would let its
-                // caller send a follow-up request on the connection that is about to be dropped.
+                // If Complete throws on a malformed reply, the request deliberately stays pending until FailInFlight runs. Failing the
+                // request here would let its caller send a follow-up request on the connection that is about to be dropped.
                 ErrorCode outcome = request.Complete(error, ref frame, watches);
                 queue.ReplyProcessed();
                 return EndOf(request, outcome);

@@ -9,9 +9,9 @@ namespace LockService.ZooKeeper.Session;
 /// timeout without traffic, and aborts the connection if a request gets no reply within the request timeout.
 /// </summary>
 /// <remarks>
-/// Sending runs on a dedicated thread, so that a starved thread pool cannot delay pings. An in-process connection never blocks on a write,
-/// so there the caller of a transaction sends it directly. The <c>_sending</c> lock ensures that only one thread at a time acts as the
-/// writer.
+/// Sending runs on a dedicated thread, so that a starved thread pool cannot delay pings. On an in-process connection a write never blocks,
+/// so a thread that commits a transaction sends it itself instead of waking the writer thread. The <c>_sending</c> lock ensures that only
+/// one thread at a time acts as the writer.
 /// </remarks>
 internal sealed class ConnectionWriter : IDisposable
 {

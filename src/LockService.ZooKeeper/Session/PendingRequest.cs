@@ -87,8 +87,9 @@ internal sealed class PendingRequest<TMessage, TReply>(TMessage message, string?
                 this
             );
 
-            // Race: the request may have completed before _registration was assigned, which would leak the registration. This thread writes
-            // the field and then checks for completion, and the completing thread does the reverse, so at least one of them unregisters.
+            // Race: the request may have completed before _registration was assigned, which would leak the registration. This thread
+            // assigns the field and then checks for completion. The completing thread completes the task and then reads the field. So at
+            // least one of the two threads unregisters the callback.
             Interlocked.MemoryBarrier();
             if (_completion.Task.IsCompleted)
             {

@@ -70,8 +70,8 @@ internal sealed class RequestQueue
     internal bool HasWork => (_claimed.Count > 0 || Queued > 0) && InFlight < _maxInFlight;
 
     /// <summary>
-    /// Sends the queued requests on the calling thread, and returns false if the writer thread still has work to do. Set only for
-    /// in-process connections, where sending cannot block.
+    /// A callback that sends the queued requests on the calling thread, and returns false if the writer thread must still be woken. Null
+    /// except on in-process connections, where sending cannot block.
     /// </summary>
     internal Func<bool>? SendInline { get; set; }
 

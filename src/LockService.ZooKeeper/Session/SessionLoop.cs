@@ -30,8 +30,8 @@ namespace LockService.ZooKeeper.Session;
 internal sealed partial class SessionLoop : ClientSession
 {
     /// <summary>
-    /// The timeout for the TCP connect, so that an address that drops packets cannot use up the session timeout. TCP would retransmit a
-    /// lost SYN after one second; the next round of attempts has the same effect.
+    /// The timeout for the TCP connect, so that an address that drops packets cannot use up the session timeout. Waiting longer would gain
+    /// little: TCP retransmits a lost SYN only after one second, and the next attempt on this address sends a new SYN anyway.
     /// </summary>
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(1);
 
@@ -62,7 +62,10 @@ internal sealed partial class SessionLoop : ClientSession
         new Thread(Run) { IsBackground = true, Name = "zookeeper-session" }.Start();
     }
 
-    /// <summary>Read under the lock, so that a concurrent close either sees the new connection and aborts it, or is seen here.</summary>
+    /// <summary>
+    /// Whether the client has been closed. The flag is read under the lock to avoid a race with a new connection: either
+    /// <see cref="CloseAsync"/> sees that connection and aborts it, or the session thread sees the flag and does not open it.
+    /// </summary>
     private bool Stopped
     {
         get
@@ -181,9 +184,10 @@ internal sealed partial class SessionLoop : ClientSession
 
     /// <summary>Returns the timeout for one connection attempt.</summary>
     /// <remarks>
-    /// The session timeout is divided among the servers, so that all can be tried before the session expires. One attempt gets at most a
-    /// third, because a starting server sometimes accepts a connection and never responds, and it may be the only server. After each round
-    /// of timeouts the limit grows, because an overloaded machine may need longer for every handshake.
+    /// The session timeout is divided among the servers, so that all can be tried before the session expires. Initially an attempt gets at
+    /// most a third of it, which leaves time to retry even a single server: a starting server sometimes accepts a connection and never
+    /// responds. After each round of timeouts the limit grows, up to the whole session timeout, because an overloaded machine may need
+    /// longer for every handshake.
     /// </remarks>
     private TimeSpan AttemptLimit()
     {

@@ -20,8 +20,8 @@ internal sealed class CredentialIgnoredException(string reason, Exception cause)
 /// <summary>Detects servers that persistently close the connection during the handshake without a response.</summary>
 /// <remarks>
 /// Servers do this indefinitely if their data is older than the session's last zxid, for example after a restore from a backup. Retrying
-/// cannot help, and opening a new session would hide the loss of acknowledged writes, so the session logs a critical message once it has
-/// lasted for a session timeout. Used only by the session thread.
+/// cannot help, and opening a new session would hide the loss of acknowledged writes. The session therefore logs a critical message once
+/// these silent rejections have continued for a session timeout. Used only by the session thread.
 /// </remarks>
 internal sealed class SilentRefusals(TimeProvider clock)
 {
@@ -36,16 +36,19 @@ internal sealed class SilentRefusals(TimeProvider clock)
     private int _ignored;
 
     /// <summary>
-    /// Restarts the detection after any other result. An unreachable server counts too, because it may be the one with up-to-date data.
+    /// Ends the current series of silent rejections. Called when a connection attempt has any other result, even an unreachable server,
+    /// because that server may be the one with up-to-date data.
     /// </summary>
     internal void Reset() => (_since, _raised) = (null, false);
 
     /// <summary>Resets the count of disconnects during authentication.</summary>
     internal void CredentialAccepted() => _ignored = 0;
 
+    /// <summary>Counts a connection that the server closed during authentication.</summary>
     /// <returns>True if the credentials should now be treated as rejected.</returns>
     internal bool AddIgnoredCredential() => ++_ignored >= CredentialsIgnored;
 
+    /// <summary>Records that a server closed the connection instead of responding to the connect request.</summary>
     /// <returns>True, once per series, when the silent rejections have lasted for <paramref name="sessionTimeout"/>.</returns>
     internal bool Add(TimeSpan sessionTimeout)
     {

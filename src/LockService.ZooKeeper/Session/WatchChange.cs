@@ -88,7 +88,8 @@ internal sealed class WatchRemoval(WatchTable table, string serverPath, WatcherT
     }
 
     /// <summary>
-    /// A concurrent read may have set a watch that the server has now removed too. Fire such watches to make their owners read again.
+    /// Fires the path's one-shot watches of the removed type, so that their owners read again. Such a watch can only come from a concurrent
+    /// read, and the server may have removed its registration too.
     /// </summary>
     internal override void Done(WatchKind? kept) => table.Wake(serverPath, type);
 }

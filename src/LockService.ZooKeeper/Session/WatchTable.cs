@@ -64,8 +64,8 @@ internal sealed class WatchTable
     }
 
     /// <summary>
-    /// Fires the matching one-shot watches and reports the event to the matching persistent watches. There may be none, if the watch was
-    /// removed in the meantime.
+    /// Fires the matching one-shot watches and reports the event to the matching persistent watches. It is not an error if no watch
+    /// matches, because a watch can be removed locally while the server still has its registration.
     /// </summary>
     internal void Notify(WatchEventType type, string serverPath)
     {

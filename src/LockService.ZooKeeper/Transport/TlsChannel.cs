@@ -59,6 +59,7 @@ internal static class TlsChannel
         {
             RevocationMode = options.Revocation,
             // Do not download missing intermediate certificates: that could stall a reconnect, and would hide a configuration error.
+            // Downloads are allowed only if revocation checking is enabled.
             DisableCertificateDownloads = options.Revocation == X509RevocationMode.NoCheck,
         };
         if (material.Authorities is { } authorities)

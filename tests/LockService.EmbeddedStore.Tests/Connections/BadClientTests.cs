@@ -84,7 +84,7 @@ public sealed class BadClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Partial_frame_is_ignored_and_frame_without_a_header_closes_the_connection()
+    public void Partial_frame_is_ignored_and_a_frame_too_short_for_a_request_header_closes_the_connection()
     {
         using (WireConnection client = Connect())
         {

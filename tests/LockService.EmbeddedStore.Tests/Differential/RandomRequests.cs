@@ -121,7 +121,8 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
     }
 
     /// <summary>
-    /// A corrupt TTL flag would crash Apache ZooKeeper, and a corrupt zxid would mean something different to each server.
+    /// Whether a random bit of the request may be flipped. Not in createTTL, where a corrupt flag would crash Apache ZooKeeper, and not in
+    /// setWatches, where a corrupt zxid would mean something different to each server.
     /// </summary>
     private static bool MayFlipBit(Request request) => request.Op is not (OpCode.CreateTtl or OpCode.SetWatches or OpCode.SetWatches2);
 

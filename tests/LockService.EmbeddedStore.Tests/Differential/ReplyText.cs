@@ -109,7 +109,7 @@ internal sealed class ReplyText(bool isOld)
                 AddStat(reader.ReadStat());
                 break;
             case OpCode.GetAcl:
-                // Apache expands an "auth" entry in the order of a hash table.
+                // Sort the entries, because Apache ZooKeeper expands an "auth" entry in hash table order.
                 AddSorted([.. reader.ReadAcl().Select(entry => $"{(int)entry.Permissions}:{entry.Scheme}:{entry.Id}")]);
                 AddStat(reader.ReadStat());
                 break;

@@ -15,7 +15,8 @@ internal sealed class ServerClients(int port, int clients, bool isOld) : IDispos
     private readonly Client[] _clients = [.. Enumerable.Range(0, clients).Select(_ => new Client())];
 
     /// <summary>
-    /// The zxids of transactions that closed a session. These delete ephemeral znodes in any order, so their notifications are sorted.
+    /// The zxids of transactions that closed a session. Such a transaction deletes the session's ephemeral znodes in no defined order, so
+    /// its notifications are sorted before they are compared.
     /// </summary>
     private readonly HashSet<long> _sessionCloseZxids = isOld ? [-1] : [];
     private readonly List<(string Line, long Zxid)> _lines = [];

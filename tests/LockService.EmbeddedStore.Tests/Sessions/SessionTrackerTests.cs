@@ -27,7 +27,7 @@ public sealed class SessionTrackerTests
         Assert.Equal([_session], FindExpiredAfter(1));
     }
 
-    /// <summary>For example, clients cannot send pings while the machine is suspended.</summary>
+    /// <summary>The server is paused when its machine is suspended, for example. Clients cannot ping it during that time.</summary>
     [Fact]
     public void Time_while_the_server_was_paused_does_not_count_towards_the_timeout()
     {

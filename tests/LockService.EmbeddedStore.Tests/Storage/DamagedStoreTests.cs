@@ -111,7 +111,7 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
     {
         UseImage(images.Stopped);
 
-        // The lowest byte of the position.
+        // Offset 15 is the lowest byte of the commit position in the control file.
         TestStore.FlipBit(PathOf(Control), 15);
         AssertRejected(Control);
     }
@@ -158,7 +158,7 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
     }
 
     [Fact]
-    public void Interrupted_restore_is_rejected()
+    public void Directory_left_by_an_interrupted_restore_is_rejected()
     {
         UseImage(images.Stopped);
         File.WriteAllBytes(PathOf("restore-incomplete"), []);
@@ -181,7 +181,7 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
         TestStore.Start(live).Dispose();
         using (EmbeddedServer server = TestStore.Start(live))
         {
-            // A power failure can take the control file back to its last flush, which happens at start-up.
+            // Save the control file as it was at start-up, when it was last flushed. A power failure can revert it to that state.
             TestStore.CopyFiles(live, Path.Combine(_root, "start"));
             await using ZooKeeperClient client = TestStore.ConnectInProcess(server);
             for (int i = 0; i < 5; i++)
@@ -193,7 +193,8 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
             File.Copy(Path.Combine(_root, "start", Control), Path.Combine(image, Control), overwrite: true);
         }
 
-        // The first frame belongs to the commit that starts the epoch.
+        // Damage to the first frame of the log loses the commit that starts the epoch, so the store must refuse to start. Damage to a later
+        // frame, below, goes undetected and loses writes, but new tokens must still be higher than the lost ones.
         UseImage(image);
         TestStore.FlipBit(PathOf(Log), LogHeaderSize + 100);
         AssertRejected(Log);
@@ -207,7 +208,7 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task Salvage_keeps_the_data_before_the_damage_and_restores_with_higher_tokens()
+    public async Task Salvaged_store_keeps_the_commits_before_the_damage_and_issues_higher_fencing_tokens()
     {
         UseImage(images.Killed);
         TestStore.FlipBit(PathOf(Log), LogHeaderSize + 100);
@@ -220,12 +221,12 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
         Assert.NotNull(await client.ExistsAsync("/counter-1"));
         Assert.Null(await client.ExistsAsync("/counter-2"));
 
-        // The lost run used epoch 2.
+        // The writes that the salvage lost had zxids in epoch 2, so new tokens must be in epoch 3 or later.
         Assert.InRange((await client.CreateAsync("/next")).Stat!.Value.CreatedZxid, 3L << 32, long.MaxValue);
     }
 
     [Fact]
-    public void Salvage_rejects_altered_values()
+    public void Salvage_rejects_a_record_that_fails_its_checksum()
     {
         UseImage(images.Stopped);
         RunSql("UPDATE record SET value = x'00' WHERE key = 50");
@@ -240,7 +241,8 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
             UseImage(random.Next(2) == 0 ? images.Killed : images.Stopped);
             if (random.Next(2) == 0)
             {
-                // Otherwise the log hides most damage to the database file.
+                // Empty the write-ahead log in half of the rounds. SQLite prefers the log's copy of a page, which hides most damage to the
+                // database file.
                 RunSql("PRAGMA wal_checkpoint");
             }
 
@@ -262,7 +264,7 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
     {
         byte[] bytes = File.ReadAllBytes(file);
 
-        // The first pages hold the schema and the roots of the B-trees, and each page starts with its own header.
+        // Favor the first pages, which hold the schema and the B-tree roots. Damage of kind 0 targets the header at the start of a page.
         int page = random.Next(random.Next(2) == 0 ? 6 : bytes.Length / PageSize) * PageSize;
         int kind = random.Next(5);
         int offset = page + random.Next(kind == 0 ? 128 : PageSize);
@@ -298,7 +300,9 @@ public sealed class DamagedStoreTests(StoreImages images, ITestOutputHelper outp
         TestStore.CopyFiles(image, Data);
     }
 
-    /// <summary>Closing the connection checkpoints and deletes the write-ahead log.</summary>
+    /// <summary>
+    /// Runs SQL directly on the database. As a side effect, closing the connection checkpoints and deletes the write-ahead log.
+    /// </summary>
     private object? RunSql(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={PathOf(Database)};Pooling=False");

@@ -68,7 +68,7 @@ public sealed class DurableMapTests : IDisposable
     }
 
     [Fact]
-    public void Open_map_cannot_be_opened_a_second_time()
+    public void Map_that_is_already_open_cannot_be_opened_again()
     {
         using DurableMap map = Open();
         Assert.Contains("in use", Assert.Throws<IOException>(Open).Message, StringComparison.Ordinal);
@@ -90,7 +90,7 @@ public sealed class DurableMapTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Creation_that_was_interrupted_after_the_control_file_is_completed(bool hasEmptyDatabase)
+    public void Open_finishes_creating_a_store_that_has_a_control_file_but_no_database_schema(bool hasEmptyDatabase)
     {
         var directory = new DataDirectory(_directory);
         directory.ReadOrCreateControlFile();

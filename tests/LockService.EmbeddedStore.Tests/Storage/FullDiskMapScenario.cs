@@ -20,7 +20,7 @@ internal static class FullDiskMapScenario
             Assert.InRange(Fill(map, expected), 50, 250);
             TakeAllFreeSpace(otherFile);
 
-            // Far more than the write-ahead log holds, so the log must be checkpointed on the full disk.
+            // These rounds write far more than the write-ahead log holds, so the log must be checkpointed while the disk is full.
             ReplaceAndDelete(map, expected, rounds: 100);
         }
 
@@ -59,7 +59,9 @@ internal static class FullDiskMapScenario
         }
     }
 
-    /// <summary>Each round deletes the first block and overwrites the last one, like a release and a renewal.</summary>
+    /// <summary>
+    /// Each round deletes the first block and overwrites the last one, which imitates releasing one lease and renewing another.
+    /// </summary>
     private static void ReplaceAndDelete(DurableMap map, SortedDictionary<long, byte> expected, int rounds)
     {
         for (byte round = 1; round <= rounds; round++)

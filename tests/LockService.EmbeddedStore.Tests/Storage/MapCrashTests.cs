@@ -9,7 +9,10 @@ public sealed class MapCrashTests(ITestOutputHelper output) : IDisposable
 {
     private const int Kills = 8;
 
-    /// <summary>Large enough that some kills happen during a compaction or a checkpoint.</summary>
+    /// <summary>
+    /// The upper limit for the random number of batches before each kill. It is large enough that some kills happen during a compaction or
+    /// a checkpoint.
+    /// </summary>
     private const int MostBatches = 150;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-map-").FullName;

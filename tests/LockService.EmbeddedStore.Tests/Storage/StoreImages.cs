@@ -45,7 +45,7 @@ public sealed class StoreImages : IAsyncLifetime
         await client.CreateAsync($"/counter-{run}");
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => client.CreateAsync($"/{run}-{i}", new byte[500])));
 
-        // More than a journal holds, so that the znodes above are compacted.
+        // Write more than the journal's 1 MiB threshold, so that a compaction moves the znodes created above to the record table.
         for (int i = 0; i < 3; i++)
         {
             await client.SetDataAsync($"/counter-{run}", new byte[400_000], -1);

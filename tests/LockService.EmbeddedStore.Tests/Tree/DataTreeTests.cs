@@ -26,7 +26,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Remaining_children_are_found_and_listed_while_a_large_directory_is_emptied()
+    public void Remaining_children_are_found_and_listed_while_300_children_are_deleted_one_by_one()
     {
         List<TreeNode> remaining = [.. Enumerable.Range(0, 300).Select(i => Create(_tree.Root, $"/{i}"))];
         while (remaining.Count > 0)
@@ -42,7 +42,10 @@ public sealed class DataTreeTests
         }
     }
 
-    /// <summary>Counts all allocations, so the figure includes the garbage from growing the directory.</summary>
+    /// <summary>
+    /// A held lock is two znodes: the lock and its lease. The test counts all allocations, so the figure includes the garbage from growing
+    /// the child dictionary of <c>/locks</c>.
+    /// </summary>
     [Fact]
     public void Held_lock_allocates_at_most_800_bytes()
     {

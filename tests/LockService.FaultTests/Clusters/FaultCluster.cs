@@ -12,14 +12,14 @@ internal sealed class FaultCluster : IAsyncDisposable
     internal const int Size = 3;
 
     /// <summary>
-    /// Every epoch starts this many transactions before the 32-bit zxid counter overflows, which forces a leader election. A nemesis can
-    /// then cause a roll-over within seconds, and the workloads do so within a minute.
+    /// Every epoch starts this many transactions before the overflow of the 32-bit zxid counter. The overflow (roll-over) forces a leader
+    /// election. A nemesis can thus cause a roll-over within seconds, and the workloads alone cause one within a minute.
     /// </summary>
     private const long BeforeRollOver = 30_000;
 
     /// <summary>
-    /// Followers connect to a newly elected leader before it listens. The links wait this long for it, because a reset would make the
-    /// followers think that it has died.
+    /// How long a link between two servers waits for the target server to start listening. Followers connect to a newly elected leader
+    /// before the leader listens, and a connection reset would make them think that the leader has died.
     /// </summary>
     private static readonly TimeSpan s_untilLeading = TimeSpan.FromSeconds(2);
 

@@ -8,7 +8,9 @@ namespace LockService.FaultTests.Clusters;
 /// </summary>
 internal sealed class Instance : IAsyncDisposable
 {
-    /// <summary>Short enough for a fault of a few seconds to expire the session.</summary>
+    /// <summary>
+    /// The ZooKeeper session timeout in fault runs. It is short enough for a fault of a few seconds to expire the session.
+    /// </summary>
     internal const int ShortSessionTimeoutMs = 4_000;
 
     private readonly string _assembly;
@@ -31,7 +33,7 @@ internal sealed class Instance : IAsyncDisposable
 
     internal int Number { get; }
 
-    /// <summary>The command-line settings of its embedded store. Empty if it does not host the store.</summary>
+    /// <summary>The command-line settings that make this instance host the embedded store. Empty if it does not host the store.</summary>
     internal string[] Embedded { get; init; } = [];
 
     /// <summary>The ZooKeeper session timeout that the process requests from its next start on.</summary>

@@ -20,7 +20,7 @@ public sealed partial class CatalogueTests
     [InlineData('C', 18)]
     [InlineData('B', 16)]
     [InlineData('X', 14)]
-    public void Catalogue_has_a_row_with_a_coverage_mark_for_every_fault_id(char kind, int count) =>
+    public void Catalogue_has_a_row_marked_yes_partly_or_no_for_every_fault_id(char kind, int count) =>
         Assert.Equal(
             Enumerable.Range(1, count).Select(number => $"{kind}{number}"),
             Row().Matches(s_readme).Select(row => row.Groups["id"].Value).Where(id => id[0] == kind)

@@ -14,14 +14,18 @@ public sealed class ControlTests(ITestOutputHelper output)
 {
     private const int Seed = 1;
 
-    /// <summary>The default mutant. Every one of its grants is wrong, so it is detected immediately.</summary>
+    /// <summary>
+    /// The mutant that runs by default. It returns a wrong fencing token with every grant, so it is detected immediately.
+    /// </summary>
     private const string Usual = "token-of-the-change-before";
 
-    /// <summary>The fault durations to try in turn, until the mutant is detected.</summary>
+    /// <summary>
+    /// How long each successive run injects faults. The next, longer run starts only if the mutant has not been detected.
+    /// </summary>
     private static readonly TimeSpan[] s_durations = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(120)];
 
     [Fact]
-    public void Every_mutant_still_matches_the_sources()
+    public void Edits_of_every_mutant_still_apply_to_the_current_sources()
     {
         Assert.All(Mutants.All, mutant => Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value)));
         Assert.Distinct(Mutants.All.Select(mutant => mutant.Name));

@@ -22,8 +22,8 @@ internal sealed record Mutant
     internal required string Checker { get; init; }
 
     /// <summary>
-    /// The weighted faults that make the guard necessary. Default: brief instance freezes, which suffice for guards that matter even
-    /// without faults.
+    /// The faults to inject, with their weights, to provoke the failure that the guard prevents. Default: brief instance freezes, which
+    /// suffice for guards that matter even without faults.
     /// </summary>
     internal IReadOnlyList<(INemesis Nemesis, int Weight)> Nemeses { get; init; } = [(InstanceNemeses.FreezeBriefly, 1)];
 

@@ -21,12 +21,12 @@ internal sealed class MutantBuild : IDisposable
         _program = Inside($"program/{Path.GetFileName(program)}");
         Copy(Path.GetDirectoryName(program)!, Inside("program"), SearchOption.AllDirectories);
         Copy(Repository.File("src"), Inside("src"), SearchOption.AllDirectories);
-        // The build settings, such as Directory.Build.props and global.json.
+        // Copy the files in the repository root, for the build settings such as Directory.Build.props and global.json.
         Copy(Repository.Root, _copy.FullName, SearchOption.TopDirectoryOnly);
     }
 
     /// <summary>Applies the mutant's edits, compiles them into the copy of the program, and reverts the edits.</summary>
-    /// <returns>The path of the copied program's main assembly. The next call replaces its mutant.</returns>
+    /// <returns>The path of the copied program's main assembly. The next call overwrites that copy with the next mutant.</returns>
     /// <exception cref="InvalidOperationException">The mutant no longer matches the sources, or does not compile.</exception>
     internal async Task<string> BuildAsync(Mutant mutant)
     {
@@ -70,7 +70,10 @@ internal sealed class MutantBuild : IDisposable
         }
     }
 
-    /// <summary>Analyzers are off because a mutant need not follow the style rules. A reused MSBuild node would keep the output pipe open.</summary>
+    /// <summary>
+    /// Compiles the edited project. Analyzers are off because a mutant need not follow the style rules. MSBuild node reuse is off because a
+    /// lingering node would keep the output pipe open, and reading the output would never finish.
+    /// </summary>
     private async Task CompileAsync(Mutant mutant)
     {
         string[] arguments =

@@ -232,7 +232,10 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Returns edits that let later requests overtake the waiters that match the condition.</summary>
+    /// <summary>
+    /// Returns edits that break FIFO order: later requests may overtake any waiter for which <paramref name="condition"/>, a C# expression,
+    /// is true.
+    /// </summary>
     internal static Edit[] OvertakenIf(string condition) =>
         [
             new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Length == 0"),

@@ -9,7 +9,10 @@ namespace LockService.FaultTests.Nemeses;
 /// <summary>A shared cluster for testing the nemeses themselves, with helpers to observe their effects.</summary>
 public sealed class ClusterProbe : IAsyncLifetime
 {
-    /// <summary>Long enough that a loaded machine does not expire a session that a test expects to survive.</summary>
+    /// <summary>
+    /// The instances' ZooKeeper session timeout. It is long, so that a loaded machine does not expire a session that a test expects to
+    /// survive.
+    /// </summary>
     private const int SessionTimeoutMs = 30_000;
 
     internal FaultCluster Cluster { get; private set; } = null!;
@@ -56,7 +59,10 @@ public sealed class ClusterProbe : IAsyncLifetime
         }
     }
 
-    /// <summary>Runs a test while some instances have the short session timeout of a fault run. They are restarted before and after it.</summary>
+    /// <summary>
+    /// Restarts the given instances with the short session timeout of a fault run, runs the test, and restarts them with the long timeout
+    /// again.
+    /// </summary>
     internal async Task WithShortSessionsAsync(IReadOnlyList<Instance> instances, Func<Task> test)
     {
         await RestartAsync(Instance.ShortSessionTimeoutMs);
@@ -87,7 +93,9 @@ public sealed class ClusterProbe : IAsyncLifetime
     internal async Task<string[]> ModesAsync() =>
         await Task.WhenAll(Cluster.ZooKeeper.Servers.Select(async server => await server.ModeAsync() ?? ""));
 
-    /// <summary>Returns the status of a GET through the instance's front link, or null if there is no response within a second.</summary>
+    /// <summary>
+    /// Sends a GET to the instance through its client link. Returns the status, or null if no response arrives within a second.
+    /// </summary>
     internal static async Task<HttpStatusCode?> StatusAsync(Instance instance, string path)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), TimeProvider.System);

@@ -73,7 +73,7 @@ internal static class DiskNemeses
         {
             foreach (Process tracer in tracers)
             {
-                // When strace is killed, the kernel detaches it and the server continues.
+                // Killing strace is safe: the kernel detaches it from the ZooKeeper server, which continues at normal speed.
                 tracer.Kill();
                 await tracer.WaitForExitAsync(CancellationToken.None);
                 tracer.Dispose();

@@ -7,7 +7,7 @@ namespace LockService.FaultTests.Nemeses;
 internal static class EnsembleLinkNemeses
 {
     /// <summary>
-    /// Cuts the leader off from its followers. It keeps serving its clients for a while, and the followers elect a new leader.
+    /// Cuts the leader off from its followers. The old leader keeps serving its clients for a while, and the followers elect a new leader.
     /// </summary>
     internal static INemesis PartitionLeader { get; } = OfLeader("partition of the leader from its followers", ProxyDirections.Both);
 

@@ -11,7 +11,8 @@ namespace LockService.FaultTests.Nemeses;
 /// <param name="cluster">The cluster to inject faults into.</param>
 /// <param name="nemeses">The nemeses, each with its weight among the nemeses of the same target.</param>
 /// <param name="recovery">
-/// Waits for the service to recover, with a timeout. After a fault that ran alone, no other fault starts until it completes.
+/// Waits, with a timeout, for the service to recover from a fault that ended at the given time. After a fault that ran alone, the next
+/// fault does not start until this wait is over.
 /// </param>
 /// <param name="seed">The seed for all choices.</param>
 /// <param name="clock">The time source.</param>

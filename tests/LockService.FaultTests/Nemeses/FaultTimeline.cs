@@ -36,7 +36,9 @@ internal sealed class FaultTimeline
     /// </summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Silences { get; set; } = [];
 
-    /// <summary>The durations of the <see cref="Silences"/> that no fault explains.</summary>
+    /// <summary>
+    /// The durations of the ZooKeeper write outages (<see cref="Silences"/>) that coincide with neither a fault nor the warm-up.
+    /// </summary>
     internal IEnumerable<TimeSpan> UnexplainedSilences =>
         from silence in Silences
         where silence.From > WarmedUp && !Faults.Any(fault => fault.Began < silence.To && fault.Ended + Reconnecting > silence.From)
@@ -47,7 +49,8 @@ internal sealed class FaultTimeline
 
     /// <summary>
     /// Returns the end time of every disruption that overlaps the interval or ended shortly before it. Disruptions are faults, the warm-up,
-    /// and silences long enough to make instances restart their lease TTLs, such as an unplanned zxid roll-over.
+    /// and ZooKeeper write outages (<see cref="Silences"/>) that are long enough to make instances restart their lease TTLs. An unplanned
+    /// zxid roll-over causes such an outage, for example.
     /// </summary>
     internal IEnumerable<TimeSpan> BrokenUntil(TimeSpan since, TimeSpan until) =>
         from broken in Faults

@@ -6,7 +6,8 @@ namespace LockService.FaultTests.Nemeses;
 internal static class InstanceNemeses
 {
     /// <summary>
-    /// Kills an instance. Its pending responses are lost and its waiters expire with its session, but the leases that it granted remain.
+    /// Kills an instance. Its pending responses are lost, and its waiters are removed when its ZooKeeper session expires. The leases that
+    /// it granted remain valid.
     /// </summary>
     internal static INemesis Kill { get; } =
         new Nemesis("kill -9 of an instance", NemesisTarget.Instances, (cluster, random, endEarly) =>
@@ -28,7 +29,8 @@ internal static class InstanceNemeses
         );
 
     /// <summary>
-    /// Freezes an instance for about one TTL, which is less than its session timeout, so that it sends stale responses late.
+    /// Freezes an instance for about one lease TTL, which is less than its session timeout. When the instance resumes, it sends responses
+    /// that may be stale by then.
     /// </summary>
     internal static INemesis FreezeBriefly { get; } =
         new Nemesis("SIGSTOP of an instance for about a lease", NemesisTarget.Instances, (cluster, random, endEarly) =>
@@ -70,7 +72,9 @@ internal static class InstanceNemeses
 
     /// <summary>Stops instances, and restarts them after a delay.</summary>
     /// <param name="instances">The instances to stop.</param>
-    /// <param name="end">Stops one instance. It throws if the instance has already exited, which must never happen.</param>
+    /// <param name="end">
+    /// Stops one instance. It throws if the process has already exited by itself, which would be a bug in the service.
+    /// </param>
     /// <param name="time">How long the instances stay down.</param>
     /// <param name="endEarly">Ends the fault early.</param>
     /// <param name="environment">Additional environment variables for the restarted processes.</param>

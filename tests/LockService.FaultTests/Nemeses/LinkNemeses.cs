@@ -49,7 +49,8 @@ internal static class LinkNemeses
         DropReplies("replies of servers dropped", (cluster, random) => InstanceNemeses.One(cluster, random).ToZooKeeper);
 
     /// <summary>
-    /// Stalls all links except the clients' one by one, and restores them in a different order (FoundationDB's swizzle-clogging).
+    /// Stalls the links one at a time and then restores them in a different order (FoundationDB's swizzle-clogging). The links between
+    /// clients and instances are not affected.
     /// </summary>
     internal static INemesis SwizzleClog { get; } = new Nemesis("swizzle-clog", NemesisTarget.Links, async (cluster, random, endEarly) =>
         {

@@ -98,7 +98,8 @@ public sealed class NemesisTests(ClusterProbe probe)
     [Fact]
     public Task Isolated_instance_is_live_but_not_ready()
     {
-        // The nemesis selects the same instance, since it has the same seed. Only a short session timeout makes the instance notice in time.
+        // Predict which instance the nemesis will isolate, by using the same seed. That instance needs a short session timeout to notice
+        // the isolation before the fault ends.
         Instance isolated = InstanceNemeses.One(probe.Cluster, new Random(1));
         return probe.WithShortSessionsAsync([isolated], () =>
             probe.StrikeAsync(LinkNemeses.Isolate, OneIsNotReadyAndAllLiveAsync, seed: 1)
@@ -179,7 +180,8 @@ public sealed class NemesisTests(ClusterProbe probe)
         await probe.RecoveredAsync();
         Assert.Equal(before, await probe.SessionsAsync());
 
-        // The nemesis gives up on servers that respond slowly, so it may have to strike again. The seed selects the same instance.
+        // The nemesis gives up on servers that respond slowly, so it may have to run more than once. The fixed seed makes it select the
+        // same instance every time.
         await Eventually.TrueAsync("an instance has lost its session", async () =>
         {
             await SessionNemeses.ExpireAll.StrikeAsync(probe.Cluster, new Random(1), s_calm);

@@ -129,8 +129,8 @@ internal static class ServerNemeses
         });
 
     /// <summary>
-    /// Limits one server to a single connection per address, which all clients here share. Then kills another server, so that its sessions
-    /// try the limited one.
+    /// Sets <c>maxClientCnxns=1</c> on one server. All clients connect from the same address, so that server accepts only one connection in
+    /// total. Then kills a second server, so that its sessions try to fail over to the limited server.
     /// </summary>
     internal static INemesis OneConnection { get; } =
         new Nemesis("maxClientCnxns=1 on a server", NemesisTarget.Servers, async (cluster, random, endEarly) =>
@@ -142,7 +142,7 @@ internal static class ServerNemeses
             {
                 await server.ConfigureAsync("maxClientCnxns", "1");
                 await server.RelaunchAsync();
-                // Give it time to rejoin. Polling its mode would use up its only connection.
+                // Give the server a fixed time to rejoin the ensemble. Polling its mode would use up the only connection that it allows.
                 await Nemesis.HoldAsync(TimeSpan.FromSeconds(2), endEarly);
                 await servers[1].StopAsync();
                 await Nemesis.HoldAsync(time, endEarly);

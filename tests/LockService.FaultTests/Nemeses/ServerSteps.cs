@@ -72,7 +72,8 @@ internal static class ServerSteps
     }
 
     /// <summary>
-    /// Starts or resumes a server and waits up to a minute until it is serving. Without a quorum, it starts serving later.
+    /// Starts or resumes a server and waits until it is serving. If it is still not serving after a minute, for example because there is no
+    /// quorum, the method returns anyway.
     /// </summary>
     /// <exception cref="InvalidOperationException">The server keeps exiting.</exception>
     internal static async Task BringBackAsync(this ZooKeeperServer server)

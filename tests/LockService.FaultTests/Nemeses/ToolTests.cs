@@ -7,7 +7,7 @@ using Xunit;
 namespace LockService.FaultTests.Nemeses;
 
 /// <summary>Checks the nemeses that rely on system tools (prlimit, strace, libfaketime) or on special server settings.</summary>
-/// <remarks>The kinds that only long fault runs use are tested in the Long category.</remarks>
+/// <remarks>The tests of nemeses that only long fault runs use are in the Long category.</remarks>
 [Collection(nameof(ClusterProbe))]
 [Trait("Category", "Integration")]
 public sealed class ToolTests(ClusterProbe probe)
@@ -118,7 +118,7 @@ public sealed class ToolTests(ClusterProbe probe)
             "the zxid counter has rolled over",
             async () =>
             {
-                // One strike gives up after 20 s. The next one continues from the same zxid.
+                // The nemesis gives up after 20 s, so run it repeatedly. Each run continues from the zxid that the previous run reached.
                 await ServerNemeses.RollOver.StrikeAsync(probe.Cluster, new Random(1), CancellationToken.None);
                 return Lines().Any(line => line.Contains("rolled over", StringComparison.Ordinal));
             },

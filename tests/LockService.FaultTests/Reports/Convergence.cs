@@ -29,7 +29,8 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     /// <summary>
-    /// The growth that does not count as a leak: pooled client connections, and memory that the runtime retains after load.
+    /// The factor by which an instance's memory and file descriptors may grow without counting as a leak. The next two constants add fixed
+    /// allowances for pooled client connections and for memory that the runtime retains after load.
     /// </summary>
     private const double Growth = 1.2;
     private const int HandlesOfClients = 60;
@@ -136,7 +137,8 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
         now.Handles > (then.Handles * Growth) + HandlesOfClients || now.ResidentKiB > (then.ResidentKiB * Growth) + KeptKiB;
 
     /// <summary>
-    /// Waits for the footprint to shrink, and returns it. Clients close their idle connections after a minute, whereas a leak stays.
+    /// Waits until the instance's memory and file descriptor usage is back within the allowed growth, or until a timeout, and returns the
+    /// last measurement. Waiting tells a leak from idle connections, which clients close after a minute.
     /// </summary>
     private static async Task<Footprint> SettledAsync(Instance instance, Footprint then)
     {
@@ -158,7 +160,8 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     }
 
     /// <summary>
-    /// Returns the znodes in <c>places</c> whose session has no znode in <c>instances</c>. These two folders hold all ephemeral znodes.
+    /// Returns the leaked ephemeral znodes: the children of <c>places</c> whose owning session has no child in <c>instances</c>, and so
+    /// belongs to no live instance. The service creates ephemeral znodes only under these two parents.
     /// </summary>
     private async Task<string[]> OrphansAsync()
     {

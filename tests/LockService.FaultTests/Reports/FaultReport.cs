@@ -29,7 +29,10 @@ internal sealed record FaultReport
     /// <summary>The durations of ZooKeeper stalls that no fault explains.</summary>
     internal required IReadOnlyList<TimeSpan> Silences { get; init; }
 
-    /// <summary>The number of operations that had an unknown outcome at some point, by workload and by resolution.</summary>
+    /// <summary>
+    /// The number of operations that had an unknown outcome at some point, by workload and then by how they ended, such as "retried,
+    /// applied" or "unresolved".
+    /// </summary>
     internal required IReadOnlyDictionary<string, IReadOnlyDictionary<string, int>> Unknown { get; init; }
 
     /// <summary>The faults, with their effect on write availability.</summary>

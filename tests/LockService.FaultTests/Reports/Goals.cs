@@ -43,7 +43,7 @@ internal static class Goals
         int Violations(string checker) => report.Reports.Where(one => one.Checker == checker).Sum(one => one.Violations.Count);
     }
 
-    /// <summary>The sorted write outages of the faults of one kind that ran alone.</summary>
+    /// <summary>Returns the write outage of each fault of the given kind that overlapped no other fault, in milliseconds, sorted.</summary>
     private static double[] Silences(FaultReport report, string kind) =>
         Sorted(report.Recoveries.Where(r => r.Fault.Alone && r.Fault.Kind == kind).Select(r => r.Silence));
 

@@ -41,7 +41,7 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
         }
     }
 
-    /// <summary>See <see cref="FaultTimeline.Stalls"/>.</summary>
+    /// <summary>Returns the intervals in which an instance acknowledged no write, for <see cref="FaultTimeline.Stalls"/>.</summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Stalls() =>
         [
             .. _written
@@ -121,8 +121,8 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
 /// <summary>A fault's effect on write availability.</summary>
 /// <param name="Fault">The fault.</param>
 /// <param name="Silence">
-/// The longest gap between acknowledged writes that began during the fault. For a fault that stops the whole service, the time from its end
-/// to the first write. Null if no write followed.
+/// The write outage: the longest gap between two acknowledged writes, among the gaps that began during the fault. For a fault that stops
+/// the whole service, the time from the fault's end to the first write. Null if no write followed.
 /// </param>
 /// <param name="UntilAllWrite">
 /// The time from the fault's end until every instance had acknowledged a write, or null if one never did.

@@ -15,12 +15,14 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>After this timeout a new client is created, because the current server may be the faulty one.</summary>
+    /// <summary>
+    /// The timeout of one write. After a timeout a new client is created, because the current client may be connected to the faulty server.
+    /// </summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A gap this long counts as a silence. Normally a write takes a few milliseconds, and expiring a lease needs two writes and some reads
-    /// within its one-second limit.
+    /// A longer gap between acknowledged writes is recorded as a ZooKeeper outage (a "silence"). A write normally takes a few milliseconds.
+    /// The threshold is low because the service must fit two writes and some reads into the one second that it has to expire a lease.
     /// </summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromMilliseconds(100);
 
@@ -48,7 +50,8 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
         [.. _written.Zip(_written.Skip(1)).Where(pair => pair.Second - pair.First > s_silence)];
 
     /// <summary>
-    /// Returns how much of an interval was silent. It first waits for a later write, because a silence is only recorded when it ends.
+    /// Returns the total time within an interval during which ZooKeeper acknowledged no write. It first waits for a write after the
+    /// interval, because a gap is recorded only when it ends.
     /// </summary>
     internal async Task<TimeSpan> SilentAsync(long begin, TimeSpan length)
     {

@@ -29,8 +29,8 @@ internal sealed class Commands(ServiceCaller caller, string scope, long start)
     /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
     /// <param name="refusals">The status codes, besides 408 and 503, that are valid rejections of this command.</param>
     /// <returns>
-    /// The outcome, and the response if it is a success or one of the <paramref name="refusals"/>. A rejection after an attempt with an
-    /// unknown outcome counts as unknown, because that attempt may still be applied.
+    /// The outcome and the response. The response is null unless it is a success or has one of the <paramref name="refusals"/> statuses. If
+    /// an earlier attempt had an unknown outcome, a rejection is reported as unknown, because the earlier attempt may still be applied.
     /// </returns>
     internal async Task<(CallOutcome Outcome, Reply? Reply)> AskAsync(
         Random random,

@@ -16,7 +16,9 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
     private const int Workers = 8;
     private const int Watchers = 3;
 
-    /// <summary>Switch to a new key after this many requests, to keep the linearizability search for each key tractable.</summary>
+    /// <summary>
+    /// The number of requests after which the clients switch to a new key, to keep each key's linearizability check tractable.
+    /// </summary>
     private const int RequestsOfAKey = 150;
 
     private readonly Commands _commands = new(caller, "config", start);

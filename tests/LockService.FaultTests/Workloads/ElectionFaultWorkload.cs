@@ -17,7 +17,8 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
     private const int Candidates = 10;
 
     /// <summary>
-    /// Overshoot is not limited here, because a named successor that has disappeared can legitimately delay the next grant.
+    /// The permitted delay from a lease's expiry to the next grant. It is unlimited here, because a leader may name a successor that has
+    /// disappeared, which legitimately delays the next grant.
     /// </summary>
     private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
 
@@ -215,8 +216,8 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
     }
 
     /// <summary>
-    /// Checks that an observer's term never decreases, that each leader has its own value, and that a candidate whose campaign was rejected
-    /// is never seen as the leader.
+    /// Checks that the terms that an observer sees never decrease, that a leader is never shown with another candidate's value, and that a
+    /// candidate whose campaign was rejected is never seen as the leader.
     /// </summary>
     private CheckReport CheckSightings()
     {

@@ -13,7 +13,7 @@ internal interface IWorkload
     long Operations { get; }
 
     /// <summary>
-    /// The number of operations that had an unknown outcome at some point, by resolution, such as "retried, applied" or "unresolved".
+    /// The number of operations that had an unknown outcome at some point, by how they ended, such as "retried, applied" or "unresolved".
     /// </summary>
     IReadOnlyDictionary<string, int> Unknown { get; }
 

@@ -9,8 +9,9 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// Simulates three machines that run the same cron jobs with <c>lockctl run --once-per</c>. Their wall clocks are 30 s apart, so for the
-/// long periods a job has finished before the next machine tries it. Some <c>lockctl</c> processes are killed at random moments.
+/// Simulates three machines that run the same cron jobs with <c>lockctl run --once-per</c>. Their wall clocks are 30 s apart, and so are
+/// their attempts at the jobs with a long period. Such a job has therefore finished before the next machine tries it. Some <c>lockctl</c>
+/// processes are killed at random moments.
 /// </summary>
 internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start, int seed) : IWorkload
 {
@@ -28,18 +29,23 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         note done
         """;
 
-    /// <summary>The tolerance for a minimum hold time that ends early after faults.</summary>
+    /// <summary>
+    /// How much too early a lock's minimum hold time, which keeps a job from running twice per period, may end after faults.
+    /// </summary>
     private static readonly TimeSpan s_early = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// The tolerance for a minimum hold time that ends late because of instance crashes. Time in which ZooKeeper was unresponsive is added
+    /// How much too late a lock's minimum hold time may end because of instance crashes. Time in which ZooKeeper was unresponsive is added
     /// separately.
     /// </summary>
     private static readonly TimeSpan s_late = TimeSpan.FromMinutes(3);
 
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(30);
 
-    /// <summary>Each job's period, and the offset between the machines' attempts. Short jobs are attempted almost simultaneously.</summary>
+    /// <summary>
+    /// Each job's period, and the time between the machines' attempts to run it. The jobs with a short period are attempted almost
+    /// simultaneously.
+    /// </summary>
     private static readonly (TimeSpan Period, TimeSpan Apart)[] s_jobs =
     [
         .. Enumerable.Repeat((TimeSpan.FromSeconds(40), TimeSpan.FromSeconds(1)), 2),

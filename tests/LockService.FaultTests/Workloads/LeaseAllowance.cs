@@ -22,7 +22,7 @@ internal static class LeaseAllowance
             return new OvershootLimit(onceMore > most ? onceMore : most, AllowsForFaults: ends.Length > 0 || silent > TimeSpan.Zero);
         };
 
-    /// <summary>Returns how much of the interval overlaps the silences.</summary>
+    /// <summary>Returns the total time within the interval that is covered by the silences, which are ZooKeeper's write outages.</summary>
     internal static TimeSpan Silent(IEnumerable<(TimeSpan From, TimeSpan To)> silences, TimeSpan from, TimeSpan to) =>
         new(
             silences

@@ -12,7 +12,7 @@ public sealed class LeaseAllowanceTests
     private readonly FaultTimeline _timeline = new() { WarmedUp = Ms(10_000) };
 
     [Fact]
-    public void Limit_is_one_second_without_nearby_faults()
+    public void Lease_may_expire_at_most_one_second_late_if_no_fault_is_near()
     {
         Broken(from: 30_000, to: 43_999);
         Broken(from: 50_601, to: 60_000);
@@ -22,7 +22,7 @@ public sealed class LeaseAllowanceTests
     }
 
     [Fact]
-    public void Limit_after_a_fault_allows_reconnect_plus_TTL_plus_one_second()
+    public void Lease_may_expire_as_late_as_fault_end_plus_reconnect_time_plus_TTL_plus_one_second()
     {
         Broken(from: 44_000, to: 49_500);
 
@@ -33,14 +33,14 @@ public sealed class LeaseAllowanceTests
     }
 
     [Fact]
-    public void Warm_up_counts_as_a_fault() =>
+    public void Lease_that_expires_just_after_the_warm_up_gets_the_same_allowance_as_after_a_fault() =>
         Assert.Equal(
             new OvershootLimit(Ms(10_000 + 4_000 + 2_000 + 1_000 - 14_000), AllowsForFaults: true),
             LeaseAllowance.For(_timeline)(s_lease with { End = Ms(14_000), Granted = Ms(14_600) })
         );
 
     [Fact]
-    public void Limit_shrinks_to_about_one_second_for_a_fault_that_is_barely_in_range()
+    public void Lease_that_began_1_ms_before_the_reconnect_time_ended_may_expire_only_1_ms_later_than_usual()
     {
         Broken(from: 30_000, to: 44_001);
 
@@ -48,7 +48,7 @@ public sealed class LeaseAllowanceTests
     }
 
     [Fact]
-    public void ZooKeeper_silence_between_expiry_and_grant_is_added_to_the_limit()
+    public void ZooKeeper_outages_between_expiry_and_the_next_grant_are_added_to_the_allowance()
     {
         _timeline.Silences = [(Ms(49_900), Ms(50_100)), (Ms(50_200), Ms(50_320)), (Ms(50_500), Ms(51_400))];
 
@@ -56,7 +56,7 @@ public sealed class LeaseAllowanceTests
     }
 
     [Fact]
-    public void Silence_longer_than_a_second_counts_as_a_fault()
+    public void ZooKeeper_outage_longer_than_a_second_gives_the_same_allowance_as_a_fault()
     {
         _timeline.Silences = [(Ms(47_000), Ms(48_001))];
 

@@ -8,8 +8,8 @@ namespace LockService.FaultTests.Workloads;
 internal sealed class LockFaultWorkload : IWorkload
 {
     /// <summary>
-    /// The fraction of waiters that the FIFO check may skip because faults left their outcome unknown. Above it, the check would prove
-    /// little.
+    /// The maximum fraction of waiters that the FIFO check may skip because faults left their outcome unknown. If it skipped more, the
+    /// check would prove little.
     /// </summary>
     private const double MostExcluded = 0.5;
 
@@ -85,8 +85,8 @@ internal sealed class LockFaultWorkload : IWorkload
     }
 
     /// <summary>
-    /// Checks that the fenced stores lost no write, and that the unfenced control did. If it lost none, the workload has not exercised
-    /// fencing.
+    /// Checks that the clients' stores that validate fencing tokens lost no write, and that the control stores, which ignore the tokens,
+    /// lost at least one. If the control lost none, the workload has not exercised fencing.
     /// </summary>
     private static CheckReport Fence(LockWorkload clients)
     {

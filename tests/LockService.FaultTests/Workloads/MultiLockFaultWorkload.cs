@@ -27,8 +27,8 @@ internal sealed class MultiLockFaultWorkload : IWorkload
     };
 
     /// <summary>
-    /// Overshoot is not limited here: a multi-lock waiter, and every waiter behind it, may still be blocked by another lock when a lease
-    /// expires.
+    /// The permitted delay from a lease's expiry to the next grant. It is unlimited here, because a multi-lock waiter may still be waiting
+    /// for another lock when the lease expires, and it then also blocks every waiter behind it.
     /// </summary>
     private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
 

@@ -2,7 +2,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>Counts the lock operations that were retried or had an unknown outcome, by resolution.</summary>
+/// <summary>Counts the lock operations that were retried or had an unknown outcome, grouped by how they ended.</summary>
 internal static class OpenLockCalls
 {
     internal static IReadOnlyDictionary<string, int> Of(LockHistory history) =>

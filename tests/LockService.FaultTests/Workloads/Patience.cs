@@ -1,6 +1,8 @@
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>The grace period in which stopped clients keep retrying operations with an unknown outcome.</summary>
+/// <summary>
+/// The grace period after the clients are asked to stop, during which they keep retrying operations with an unknown outcome.
+/// </summary>
 internal sealed class Patience : IDisposable
 {
     private static readonly TimeSpan s_afterStop = TimeSpan.FromMinutes(2);

@@ -114,7 +114,8 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 _checker.Enqueued(producer, priority, body, certain: true, groupId);
                 break;
             case CallOutcome.Unknown:
-                // This enqueue may be applied after the producer's next one, so record the message under a new producer id.
+                // This enqueue may be applied after the producer's next enqueue. Record the message under a new producer id, to exempt it
+                // from the check that each producer's messages are delivered in order.
                 _checker.Enqueued(Interlocked.Increment(ref _producers), priority, body, certain: false, groupId);
                 Count("unresolved", when: !isKeyed);
                 break;
@@ -282,7 +283,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         return settled.Reply;
     }
 
-    /// <summary>Polls the queue's length, which throttles the producers.</summary>
+    /// <summary>Keeps the cached queue length up to date. The producers pause while that length is above the limit.</summary>
     private async Task WatchAsync(CancellationToken drained)
     {
         while (!drained.IsCancellationRequested)

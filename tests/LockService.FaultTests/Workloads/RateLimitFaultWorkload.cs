@@ -10,7 +10,10 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
 {
     private const int Workers = 8;
 
-    /// <summary>How early a grant may be after faults: the shared clock ignores errors of up to 100 ms per instance.</summary>
+    /// <summary>
+    /// How much earlier than the limit allows a grant may occur after faults. Each instance's estimate of the cluster-wide shared clock may
+    /// be off by up to 100 ms without being corrected.
+    /// </summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromMilliseconds(300);
 
     private static readonly RateLimitTerms[] s_terms =

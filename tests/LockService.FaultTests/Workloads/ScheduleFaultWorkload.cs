@@ -7,14 +7,14 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// The schedule workload. Each schedule fills its own queue while a client repeatedly re-puts it, as applications do at start-up. Nothing
-/// consumes the messages, so that they can all be checked at the end.
+/// The schedule workload. Each schedule fills its own queue while a client repeatedly PUTs the same schedule again, as applications do at
+/// start-up. Nothing consumes the messages, so that they can all be checked at the end.
 /// </summary>
 internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     /// <summary>
-    /// A due time that is served later than this counts as missed, and one message then covers all missed times. See
-    /// docs/guides/schedules.md.
+    /// How late a schedule may enqueue a message before that occurrence counts as missed. A single message is then enqueued for all missed
+    /// occurrences. See docs/guides/schedules.md.
     /// </summary>
     private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(10);
 

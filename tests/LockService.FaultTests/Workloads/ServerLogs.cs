@@ -73,7 +73,10 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
     [GeneratedRegex("Getting a snapshot from leader|Reading snapshot ")]
     private static partial Regex NewTree();
 
-    /// <summary>ZooKeeper collapses repeated log messages into one line with a count.</summary>
+    /// <summary>
+    /// Matches a digest mismatch in a server's log. ZooKeeper collapses repeated messages into one line with a count, which is captured as
+    /// <c>times</c>.
+    /// </summary>
     [GeneratedRegex(@"(\[(?<times>\d+) times\] )?Message: ?Digests are not matching")]
     private static partial Regex Mismatch();
 }

@@ -42,8 +42,8 @@ internal static class WorkloadSet
     }
 
     /// <summary>
-    /// Returns a factory of <see cref="ServiceCaller"/>s. Each caller reaches each instance over a WebSocket with a probability of one
-    /// third.
+    /// Returns a factory of <see cref="ServiceCaller"/>s. For each instance, a new caller uses a WebSocket with a probability of one third,
+    /// and plain HTTP otherwise.
     /// </summary>
     private static Func<ServiceCaller> Callers(FaultCluster cluster, int seed)
     {

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Tests.Barriers;
 public sealed class BarrierDocumentTests
 {
     [Fact]
-    public void Waiter_stores_its_instance_in_the_field_place()
+    public void Instance_id_of_a_waiter_is_serialized_as_the_JSON_field_named_place()
     {
         byte[] stored = BarrierDocument.New().With(2, "a", null, [], new BarrierWaiter("request", "instance")).ToBytes();
 

@@ -106,7 +106,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Retry_with_the_same_key_replays_the_result_and_without_a_key_joins_the_next_generation()
+    public async Task Arrival_retry_replays_the_result_only_if_it_has_the_same_idempotency_key()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 2, key: "ka");
         await ThereAsync(_two, "a");
@@ -149,7 +149,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Break_fails_the_waiters_and_its_retry_does_not_affect_the_next_generation()
+    public async Task Breaking_the_barrier_fails_the_waiters_and_a_retried_break_does_not_affect_the_next_generation()
     {
         Task<ArriveResult> a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");

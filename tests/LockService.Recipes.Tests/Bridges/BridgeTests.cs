@@ -11,8 +11,8 @@ using Xunit;
 namespace LockService.Recipes.Tests.Bridges;
 
 /// <summary>
-/// Locks that are shared with native clients. These tests create the native contender znodes themselves; the API tests use real Curator and
-/// kazoo clients.
+/// Locks that are bridged to native clients, that is, clients that use a Curator or kazoo lock recipe directly on ZooKeeper. These tests
+/// create the native clients' contender znodes themselves; the API tests use real Curator and kazoo clients.
 /// </summary>
 public sealed class BridgeTests
 {
@@ -252,7 +252,7 @@ public sealed class BridgeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Retry_after_an_unknown_outcome_keeps_the_lease_that_it_returns(bool isWritten) =>
+    public Task Retry_after_an_unknown_outcome_returns_a_lease_that_is_not_released_later(bool isWritten) =>
         Scenario.PlayAsync(async site =>
         {
             static AcquireOptions Keyed() =>

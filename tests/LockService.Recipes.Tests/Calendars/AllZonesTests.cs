@@ -78,7 +78,8 @@ public sealed class AllZonesTests
     }
 
     /// <summary>
-    /// A step is a run if it shows, or has just jumped over, a matching local time. Fixed times count only when first reached.
+    /// Yields each step at which the local time matches, or at which the clock has just jumped over a matching time. If the clocks go back,
+    /// a fixed time of day matches only the first time it is reached.
     /// </summary>
     private static IEnumerable<DateTimeOffset> BruteForce(
         List<(DateTimeOffset Time, DateTime Local)> steps,

@@ -31,7 +31,7 @@ public sealed class CrontabTests
     [InlineData("0 0 30 2 1", "2027-02-01", "2027-02-08")]
     [InlineData("0 0 * * 1", "2026-12-28", "2027-01-04")]
     [InlineData("0 0 */2 * 1", "2027-01-11", "2027-01-25")]
-    public void Either_day_field_matches_unless_one_starts_with_an_asterisk(string cron, string first, string second)
+    public void Day_of_month_or_day_of_week_may_match_unless_one_starts_with_an_asterisk(string cron, string first, string second)
     {
         var times = new ScheduleTimes { Cron = cron, TimeZone = "UTC" };
 

@@ -151,7 +151,7 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public async Task Wait_for_a_range_works_before_the_counter_exists()
+    public async Task Long_poll_for_a_value_range_can_start_before_the_counter_exists()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);

@@ -11,7 +11,7 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Named_successor_that_withdraws_and_campaigns_again_is_still_elected()
+    public async Task Named_successor_is_elected_if_one_of_its_two_campaigns_is_cancelled_during_the_resignation()
     {
         await using TestInstance here = await TestInstance.StartAsync(zookeeper);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, here.Chroot);
@@ -38,7 +38,7 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
     }
 
     [Fact]
-    public Task Candidate_that_was_visible_as_leader_receives_an_elected_result() =>
+    public Task Successor_is_notified_of_its_election_even_if_the_reply_to_the_resignation_is_lost() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -83,7 +83,8 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
             ElectionRecipe here = site.Start(network: network).Elections;
             Leadership leader = await ElectionTests.ElectedAsync(here.CampaignAsync("e", ElectionTests.Candidate("a"), default));
             await site.PassAsync(TimeSpan.FromSeconds(1.3));
-            // This caches the election's document, so that the next write needs no read before it.
+            // The first proclamation caches the election's znode, so the second is written without reading it first. The fault below
+            // therefore hits the read that follows the write.
             await here.ProclaimAsync("e", leader.LeaseId, "1"u8.ToArray(), null, default);
             network.CutBeforeForwarding(RequestKind.MultiRead);
             network.Refuse(TimeSpan.FromMinutes(1));

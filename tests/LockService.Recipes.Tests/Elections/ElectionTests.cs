@@ -132,7 +132,8 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
                 await site.PassAsync(after);
                 if (named.IsCompleted)
                 {
-                    // The successor is already elected, so all moments of the race have been tried.
+                    // The successor was elected before it could withdraw, so the loop has tried every moment at which a withdrawal can race
+                    // with the resignation.
                     return;
                 }
 

@@ -55,7 +55,7 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Read_that_fails_after_its_callers_were_cancelled_is_not_cached()
+    public async Task Failed_read_is_not_cached_even_if_its_caller_had_already_cancelled()
     {
         var first = new TaskCompletionSource<ReadOnlyMemory<byte>?>();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>

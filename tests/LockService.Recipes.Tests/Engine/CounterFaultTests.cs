@@ -218,17 +218,4 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
 
         return results;
     }
-
-    private static async Task<bool> TryIncrementAsync(TestInstance instance)
-    {
-        try
-        {
-            await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
-            return true;
-        }
-        catch (StoreUnavailableException)
-        {
-            return false;
-        }
-    }
 }

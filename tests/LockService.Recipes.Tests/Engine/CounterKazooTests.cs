@@ -71,7 +71,8 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
         {
             IncrementResult ours = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
             results.Add(ours);
-            // kazoo does not take part in turn taking and could starve on a slow machine, so wait for its next increment.
+            // kazoo never asks for a turn and could lose every version conflict on a slow machine. So let kazoo change the counter once
+            // before the service increments it again.
             while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", s_never))?.Value == ours.Value) { }
         }
 

@@ -10,7 +10,7 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
     private const string Path = "/lockservice/counters/c";
 
     [Fact]
-    public async Task Changes_beyond_20000_pending_are_rejected_and_2000_share_one_write()
+    public async Task Up_to_20000_pending_changes_are_accepted_and_written_in_batches_of_2000()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: TimeSpan.FromSeconds(60));
         Task<IncrementResult> first = await StallAsync(instance);
@@ -28,7 +28,8 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
         );
         await first;
         Assert.Equal(Enumerable.Range(3, 19_999), results.Select(result => (int)result.Value));
-        // The creation is version 0. One write follows for the first increment, and ten for the others.
+        // Creating the counter leaves its znode at version 0. The stalled increment adds one write, and the 19,999 queued increments add
+        // ten.
         Assert.Equal(11, (await instance.Direct.ExistsAsync(Path))!.Value.Version);
     }
 

@@ -101,12 +101,14 @@ public sealed class CounterVersionTests(CounterVersionTests.AgedCounters counter
     }
 
     /// <summary>
-    /// Setting a znode's version takes a restart of the server. So the counters of all tests are prepared at once, each under its own
-    /// chroot.
+    /// A server with counters at chosen znode versions. Setting a znode's version requires a server restart, so the counters of all tests
+    /// are prepared at once, each under its own chroot.
     /// </summary>
     public sealed class AgedCounters : IAsyncLifetime
     {
-        /// <summary>One entry for each test case.</summary>
+        /// <summary>
+        /// The initial znode versions. Every test case uses up one entry, so a version is listed once per case that needs it.
+        /// </summary>
         private static readonly int[] s_versions = [int.MaxValue - 1, int.MaxValue, -4, -3, -2, -2, -1, -1, -1, -1];
 
         private readonly List<(string Chroot, int Version)> _unused = [.. s_versions.Select((version, i) => ($"/test-{i}", version))];

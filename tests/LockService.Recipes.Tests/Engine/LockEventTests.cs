@@ -41,7 +41,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task Holder_that_ended_before_the_feed_read_it_produces_a_snapshot_instead_of_a_partial_event() =>
+    public Task Lease_that_ends_before_the_listening_instance_reads_it_yields_a_snapshot_instead_of_an_event() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork slow = site.NewNetwork();
@@ -74,7 +74,7 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Lease_stream_reports_the_release_despite_a_gap_that_concerns_another_lease() =>
+    public Task Lease_stream_reports_its_release_even_if_events_of_another_lease_were_missed() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork slow = site.NewNetwork();

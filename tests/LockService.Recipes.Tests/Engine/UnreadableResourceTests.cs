@@ -74,7 +74,7 @@ public sealed class UnreadableResourceTests
         });
 
     [Fact]
-    public Task Sweep_logs_unreadable_data_and_an_unreadable_once_value_is_removable() =>
+    public Task Unreadable_value_of_the_once_recipe_is_logged_by_the_sweep_and_can_be_removed() =>
         Scenario.PlayAsync(async site =>
         {
             var log = new RecordingLogger<UnreadableResourceTests>();
@@ -88,7 +88,9 @@ public sealed class UnreadableResourceTests
             Assert.True((await site.Observer.GetDataAsync(path))!.Data.IsEmpty);
         });
 
-    /// <returns>The path of the unreadable znode.</returns>
+    /// <summary>
+    /// Creates a resource named "bad" of the given kind, overwrites its data, and returns the path of the overwritten znode.
+    /// </summary>
     private static async Task<string> StoreAsync(VirtualSite site, Coordination instance, string kind, string data)
     {
         await instance.Get<SessionKeeper>().ConnectedAsync(default);

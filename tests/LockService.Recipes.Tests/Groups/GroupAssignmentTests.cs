@@ -72,7 +72,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public async Task Cancelled_revocation_restores_the_partitions_with_new_tokens_that_a_late_release_cannot_match()
+    public async Task Cancelled_revocation_restores_the_partitions_with_new_tokens_and_ignores_a_late_release()
     {
         GroupRecipe groups = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(groups, "a");
@@ -170,7 +170,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public async Task Different_partition_count_is_rejected_while_a_member_uses_the_old_one()
+    public async Task Different_partition_count_is_rejected_while_a_member_uses_the_old_count()
     {
         GroupRecipe groups = _instances.Start().Groups;
         MemberLease a = await GroupTests.JoinedAsync(groups, "a");
@@ -216,7 +216,7 @@ public sealed class GroupAssignmentTests(ZooKeeperFixture zooKeeper) : IClassFix
     [Theory]
     [InlineData(0.2)]
     [InlineData(20)]
-    public Task Five_hundred_members_share_1024_partitions_within_30s_at_any_latency(double latencyMs) =>
+    public Task Five_hundred_members_balance_1024_partitions_within_30s_at_low_and_high_latency(double latencyMs) =>
         Scenario.PlayAsync(async site =>
         {
             GroupRecipe[] all = [.. site.StartDistant(3, latencyMs).Select(instance => instance.Groups)];

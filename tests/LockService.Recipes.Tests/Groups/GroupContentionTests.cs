@@ -9,14 +9,17 @@ public sealed class GroupContentionTests
 {
     private const string GroupPath = "/lockservice/groups/g";
 
-    /// <summary>With this latency, a request's first read completes after 40 ms, and its second reaches ZooKeeper after 60 ms.</summary>
+    /// <summary>
+    /// The one-way latency between the distant instance and ZooKeeper. A request's first read completes after 40 ms, and its second read
+    /// reaches ZooKeeper after 60 ms.
+    /// </summary>
     private const int FarLatencyMs = 20;
 
     private static readonly TimeSpan s_betweenReads = TimeSpan.FromMilliseconds(45);
     private static readonly TimeSpan s_startup = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public Task Join_revokes_the_lease_of_a_member_that_left_and_joined_again_between_its_reads() =>
+    public Task Join_revokes_the_new_lease_of_a_member_that_rejoined_between_the_two_reads_of_the_join() =>
         Scenario.PlayAsync(async site =>
         {
             (GroupRecipe near, GroupRecipe far) = (site.Start().Groups, site.StartDistant(1, FarLatencyMs)[0].Groups);
@@ -67,7 +70,7 @@ public sealed class GroupContentionTests
         });
 
     [Fact]
-    public Task Lease_of_a_join_that_was_cancelled_during_its_write_expires() =>
+    public Task Join_cancelled_during_its_write_leaves_a_lease_that_expires_normally() =>
         Scenario.PlayAsync(async site =>
         {
             GroupRecipe far = site.StartDistant(1, FarLatencyMs)[0].Groups;

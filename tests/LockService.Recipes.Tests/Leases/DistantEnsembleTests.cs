@@ -103,7 +103,8 @@ public sealed class DistantEnsembleTests
                 }
             }
 
-            // The lock is never released, so every lease expires. The clients with short waits keep changing its queue.
+            // No client releases the lock, so every lease ends by expiry. The clients with short waits keep joining and leaving the lock's
+            // queue, and those writes conflict with the expiry.
             async Task AcquireAsync(int caller, TimeSpan wait)
             {
                 while (site.Now < end)

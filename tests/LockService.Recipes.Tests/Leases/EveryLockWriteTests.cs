@@ -8,8 +8,8 @@ using Xunit.Abstractions;
 namespace LockService.Recipes.Tests.Leases;
 
 /// <summary>
-/// Every kind of lock write is applied exactly once when its request, reply or session is lost. Afterwards the lock has at most one holder,
-/// as named in the responses, and no waiter is left.
+/// Every kind of lock write is applied exactly once when its request, reply or session is lost. Afterwards the lock has no waiters and at
+/// most one holder, which is the client that received a grant.
 /// </summary>
 public abstract class EveryLockWriteTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
 {

@@ -79,7 +79,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task All_shared_holders_are_revoked_in_one_transaction()
+    public async Task Force_release_revokes_all_shared_holders_and_grants_the_waiter()
     {
         LockRecipe locks = _instances.Start().Locks;
         LockGrant[] held = await Task.WhenAll(
@@ -93,7 +93,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await locks.ForceReleaseAsync("report", s_break);
 
         Assert.All(await Task.WhenAll(held.Select(grant => locks.RenewAsync("report", grant.LeaseId, null, default))), Assert.Null);
-        // The lock's last write is the grant, so the same transaction revoked all holders.
+        // The fencing token is the zxid of the grant, so this shows that nothing was written to the lock's znode after the grant.
         LockGrant next = await Instances.GrantedAsync(waiting);
         Assert.Equal(next.FencingToken, (await _instances.Observer.ExistsAsync("/lockservice/locks/report"))!.Value.ModifiedZxid);
     }

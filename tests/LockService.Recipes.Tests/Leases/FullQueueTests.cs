@@ -15,7 +15,7 @@ public sealed class FullQueueTests
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public Task Waiter_1001_is_rejected_at_every_instance_until_a_waiter_leaves() =>
+    public Task Queue_with_1000_waiters_rejects_another_at_every_instance_until_one_leaves() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -68,7 +68,7 @@ public sealed class FullQueueTests
         });
 
     [Fact]
-    public Task Retry_enters_a_full_queue_and_keeps_its_position_before_the_disconnect_is_noticed() =>
+    public Task Retry_keeps_its_position_in_a_full_queue_even_if_the_first_attempt_is_still_waiting() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());

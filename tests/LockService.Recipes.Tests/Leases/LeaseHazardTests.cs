@@ -34,7 +34,7 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await other.ReleaseAsync("report", held.LeaseId);
         await Instances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
 
-        // The queue is read once. The margin allows for periodic requests.
+        // The waiters' instance reads the queue once, not once per waiter. The margin allows for periodic requests.
         Assert.InRange(Requests() - before, 1, 12);
         await leaving.CancelAsync();
         await _instances.QueueIsAsync("report", 1);
@@ -96,7 +96,8 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
 
             LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
-            // The lease starts before the reply arrives. Counting the stall would put the client's deadline after the lease's end.
+            // A client takes send time + Waited + TTL as the end of its lease. The lease starts before the stalled reply arrives, so
+            // counting the stall in Waited would make the client overestimate its lease.
             Assert.InRange(grant.Waited, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         });
 

@@ -21,14 +21,15 @@ public sealed class LeaseQueueTests
 
     private static readonly int[] s_wishes = [0, -1, 1, 2];
 
-    /// <summary>Orders that reach the same stored queue are explored from there only once.</summary>
+    /// <summary>Tries every ordering of the clients' events, skipping any stored queue state that has already been explored.</summary>
     [Theory]
     [MemberData(nameof(Wishes))]
     public void Invariants_hold_in_every_event_order(int a, int b, int c, string priorities) =>
         PlayEveryOrder(a, b, c, priorities, explored: []);
 
     /// <summary>
-    /// Also covers the parts of a queue that are not stored, which can differ between orders that reach the same stored queue.
+    /// Tries every ordering of the clients' events without skipping any. This also covers the queue's in-memory fields, which can differ
+    /// between two orderings that lead to the same stored state.
     /// </summary>
     [Theory]
     [Trait("Category", "Long")]

@@ -73,13 +73,13 @@ public sealed class LeaseTimesTests
         });
 
     [Fact]
-    public Task Outage_restarts_the_ttl_despite_a_saved_remaining_time() =>
+    public Task Outage_of_ZooKeeper_restarts_the_ttl_even_if_a_shorter_remaining_time_was_saved() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
             LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
-            // Two minutes remain, and that time has been saved.
+            // After this wait, the lease has two minutes left, and the instance has saved its remaining time in ZooKeeper.
             await site.PassAsync(s_held.Ttl * 0.8);
             network.Refuse(TimeSpan.FromMinutes(1));
             network.Cut();

@@ -7,7 +7,10 @@ namespace LockService.Recipes.Tests.Leases;
 /// <summary>Many clients contend for one lock through several instances. Mutual exclusion must hold, and tokens must increase.</summary>
 public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>How long to wait for the response to a grant: much longer than it takes, but shorter than the test.</summary>
+    /// <summary>
+    /// How long a rejected client waits for some other client to report the grant that justifies the rejection. This is far longer than a
+    /// response takes, but shorter than the 8 s run, so that a wrong rejection can time out while the test is running.
+    /// </summary>
     private static readonly TimeSpan s_answer = TimeSpan.FromSeconds(3);
 
     private Instances _instances = null!;
@@ -94,7 +97,10 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
     public Task A_free_lock_is_never_reported_as_held_during_8_seconds_of_contention(bool someWaitAndLeave) =>
         TryRepeatedlyAsync(someWaitAndLeave, TimeSpan.FromSeconds(8));
 
-    /// <summary>Runs for at least the given time and at least 100 grants.</summary>
+    /// <summary>
+    /// Lets clients try to acquire one lock in a loop, and checks that a try is rejected only if another client had the lock. Runs for at
+    /// least the given time and at least 100 grants.
+    /// </summary>
     private async Task TryRepeatedlyAsync(bool someWaitAndLeave, TimeSpan duration)
     {
         const int clients = 12;
@@ -143,8 +149,8 @@ public sealed class LockContentionTests(ZooKeeperFixture zooKeeper) : IClassFixt
                         }
                         else if (!waits)
                         {
-                            // A rejection is valid only if some client was granted the lock in the meantime, whose response may still be in
-                            // flight.
+                            // A rejection is valid only if another client held the lock or was granted it during this call. The response to
+                            // that grant may still be in flight, so wait for it.
                             await Eventually.TrueAsync(
                                 "a client was granted the lock that was reported as held",
                                 () =>

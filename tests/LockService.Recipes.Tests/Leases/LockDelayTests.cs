@@ -22,7 +22,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public Task Lock_delay_after_an_expiry_rejects_tries_and_then_grants_the_waiter() =>
+    public Task Lock_delay_after_an_expiry_rejects_acquires_and_grants_the_waiter_when_it_ends() =>
         Scenario.PlayAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
@@ -146,7 +146,8 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
             await Task.WhenAll(names.Select(site.Observer.IsClosedAsync));
 
-            // Give the losing instance time to retry.
+            // Both instances try to expire each lease. Give the instance that lost the race time to retry, which must not add a second lock
+            // delay.
             await site.PassAsync(TimeSpan.FromSeconds(5));
             foreach (string name in names)
             {

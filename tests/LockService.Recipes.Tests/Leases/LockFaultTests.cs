@@ -20,7 +20,7 @@ public sealed class LockFaultTests
             StoreDeadline = TimeSpan.FromSeconds(20),
         };
 
-    /// <summary>Long enough for that instance's session to expire.</summary>
+    /// <summary>An outage long enough to expire the session of an instance started with <see cref="s_patient"/>.</summary>
     private static readonly TimeSpan s_expired = TimeSpan.FromSeconds(6);
 
     /// <summary>Options for an instance whose session outlasts the faults in these tests.</summary>

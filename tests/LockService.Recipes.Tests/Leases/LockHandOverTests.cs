@@ -14,7 +14,10 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Acquire, handover and the idempotency record each take a single transaction.</summary>
+/// <summary>
+/// An acquire takes a single transaction, and so does a release that grants the lock to the next waiter (a handover). The idempotency
+/// record is part of the same transaction.
+/// </summary>
 public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };

@@ -15,7 +15,9 @@ namespace LockService.Recipes.Tests.Leases;
 /// <summary>Regression tests for moments at which a lock could hang, return a wrong result, or expire too early or too late.</summary>
 public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
-    /// <summary>A timeout well below the waits in these tests, and well above the time of a response.</summary>
+    /// <summary>
+    /// How long a test waits for a call to complete: far longer than a response takes, but well below the acquire's one-minute wait.
+    /// </summary>
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(30);
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
@@ -85,7 +87,8 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             await Instances.GrantedAsync(site.Start().Locks.AcquireAsync("report", s_try, default));
             Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(4) }, default);
             await site.Observer.QueueIsAsync("report", 2);
-            // This read is queued behind the waiter's write, so the instance has received that reply too.
+            // ZooKeeper replies in order, so once this read returns, the instance has also received the reply to the write that queued the
+            // waiter.
             await instance.Locks.GetAsync("report", default);
             TimeSpan stalled = site.Now;
             network.Stall(TimeSpan.FromSeconds(5));

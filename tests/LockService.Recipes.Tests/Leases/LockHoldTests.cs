@@ -53,7 +53,8 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await server.RestartWithVersionsAsync((path, node.Data.ToArray(), int.MaxValue - 1));
         await using TestInstance instance = await TestInstance.StartAsync(server, "");
 
-        // A reply that takes more than half the TTL is reported as unknown, so check the znode for the real outcome.
+        // The renewal reports an unknown outcome if ZooKeeper's reply takes more than half the TTL. Accept that, and check the znode for
+        // the real outcome.
         Assert.True(
             await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default))
                 is null
@@ -114,7 +115,8 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
             }
 
             await site.Observer.QueueIsAsync("report", 0);
-            // A TTL that such an instance has promised is honoured, so the lease can last up to one TTL longer.
+            // With two instances, the one that underestimated the age may have promised a TTL beyond the maximum hold time. That promise is
+            // honoured, so the lease can last up to one TTL longer.
             TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
             Assert.InRange(site.Now - begin, s_limited.MaxHold!.Value, most);
         });
@@ -137,7 +139,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         });
 
     [Fact]
-    public Task Ttl_promised_by_an_instance_that_underestimated_the_age_is_not_shortened() =>
+    public Task Ttl_promised_by_an_instance_that_underestimated_the_lease_age_is_not_shortened() =>
         Scenario.PlayAsync(async site =>
         {
             LockRecipe one = site.Start().Locks;
@@ -224,7 +226,7 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public async Task Reacquire_with_an_ended_foreign_or_wrong_mode_lease_acquires_nothing()
+    public async Task Reacquire_fails_if_the_lease_has_ended_belongs_to_another_lock_or_has_another_mode()
     {
         LockRecipe locks = _instances.Start().Locks;
         LockGrant ended = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
@@ -265,7 +267,8 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     /// <summary>
-    /// Treats an unknown outcome as a lost lease. Near the maximum hold time, a reply can take more than half of the remaining TTL.
+    /// Runs a renewal and returns null, as for a lost lease, if its outcome is unknown. Near the maximum hold time so little TTL is left
+    /// that a reply can take more than half of it, which is reported as an unknown outcome.
     /// </summary>
     private static async Task<LockGrant?> LateIsNoneAsync(Func<Task<LockGrant?>> call)
     {

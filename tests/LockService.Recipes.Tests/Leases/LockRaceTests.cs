@@ -22,7 +22,7 @@ public sealed class LockRaceTests
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(10) };
 
     [Fact]
-    public Task Expiry_of_a_multilock_lease_that_was_just_renewed_fails_promptly() =>
+    public Task Attempt_to_expire_a_multilock_lease_that_was_just_renewed_fails_promptly() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination observing = site.StartWithoutUpkeep();
@@ -53,7 +53,7 @@ public sealed class LockRaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Multilock_release_succeeds_after_its_bound_key_changed_since_a_rejected_transaction(bool inTransaction) =>
+    public Task Multilock_release_succeeds_after_a_rejected_release_and_a_change_to_its_bound_key(bool inTransaction) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();

@@ -13,7 +13,7 @@ public sealed class LockTurnTests
     private static readonly AcquireOptions s_briefly = new() { Owner = "other", Wait = TimeSpan.FromSeconds(5) };
 
     [Fact]
-    public Task Busy_instance_yields_to_another_instance_and_resumes_as_soon_as_that_has_written() =>
+    public Task Busy_instance_pauses_for_another_instance_only_until_that_instance_has_written() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, LatencyMs);
@@ -39,7 +39,8 @@ public sealed class LockTurnTests
             isOver = true;
             await busy;
 
-            // The gap covers a read and a write by each instance, and the notification. A full pause would take ten round trips.
+            // The longest gap between two grants may cover a read and a write by each instance, and the notification that ends the pause.
+            // If the busy instance sat out its whole pause, the gap would be ten round trips.
             Assert.InRange(grants.Zip(grants.Skip(1), (one, next) => (next - one).TotalMilliseconds).Max(), 0, 7 * 2 * LatencyMs);
 
             async Task CycleAsync(Coordination instance)

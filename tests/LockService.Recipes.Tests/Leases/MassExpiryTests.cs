@@ -29,7 +29,7 @@ public sealed class MassExpiryTests
             Coordination probing = atOtherInstance ? site.Start() : granting;
             await site.PassAsync(s_second);
 
-            // These leases are granted last, so they are at the end of the backlog.
+            // The 4,000 leases form the expiry backlog. The probed leases are granted after them, so they are at the end of that backlog.
             await AcquireManyAsync(granting, 4_000);
             await AcquireOneOfEachKindAsync(granting);
             LockGrant verified = await Instances.GrantedAsync(granting.Locks.AcquireAsync("verified", s_dead, default));
@@ -79,10 +79,10 @@ public sealed class MassExpiryTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task Backlog_of_30000_leases_drains_in_6s_while_renewals_stay_fast() => DrainAsync(30_000);
+    public Task Expiry_backlog_of_30000_leases_drains_in_6s_while_renewals_stay_fast() => DrainAsync(30_000);
 
     [Fact]
-    public Task Message_leases_and_delays_end_within_1s_despite_backlogs_of_locks_and_of_another_queue() =>
+    public Task Message_leases_and_delays_end_at_most_1s_late_despite_expiry_backlogs_of_locks_and_other_queues() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();

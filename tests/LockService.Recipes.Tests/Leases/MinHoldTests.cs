@@ -136,7 +136,7 @@ public sealed class MinHoldTests
     [Theory]
     [InlineData("looks")]
     [InlineData("releases")]
-    public Task Minimum_hold_ends_on_time_when_first_seen_by_an_unsynchronized_instance(string meets) =>
+    public Task Minimum_hold_ends_on_time_when_first_seen_by_an_instance_with_an_unsynchronized_clock(string meets) =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork crashing = site.NewNetwork();
@@ -228,7 +228,7 @@ public sealed class MinHoldTests
     [InlineData("force-released later")]
     [InlineData("expired")]
     [InlineData("held for longer")]
-    public Task Minimum_hold_does_not_apply_after_a_reopen_force_release_expiry_or_longer_hold(string how) =>
+    public Task Lock_is_free_at_once_if_reopened_force_released_expired_or_held_beyond_its_minimum_hold(string how) =>
         Scenario.PlayAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;

@@ -39,7 +39,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public Task Lease_seen_only_by_a_waiter_for_its_second_lock_expires() =>
+    public Task Multilock_lease_expires_if_its_only_observer_is_a_waiter_for_its_second_lock() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination granting = site.Start();
@@ -59,7 +59,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         });
 
     [Fact]
-    public Task Lease_seen_only_by_a_multilock_waiter_blocked_on_another_lock_expires_on_time() =>
+    public Task Lease_expires_on_time_if_its_only_observer_is_a_multilock_waiter_blocked_on_another_lock() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination waiting = site.StartWithoutUpkeep();

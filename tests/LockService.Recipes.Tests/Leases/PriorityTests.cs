@@ -47,7 +47,7 @@ public sealed class PriorityTests
         });
 
     [Fact]
-    public Task Multilock_waiter_is_not_starved_by_a_stream_of_higher_priorities() =>
+    public Task Multilock_waiter_is_not_starved_by_a_stream_of_higher_priority_requests() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = [site.Start(), site.Start()];
@@ -98,7 +98,8 @@ public sealed class PriorityTests
             isOver = true;
             await Task.WhenAll(busy);
 
-            // Each of the four requests can be overtaken nine times at each of three locks, plus a few grants until all three are reserved.
+            // Each of the four multi-lock requests can be overtaken nine times at each of three locks. The bound uses twelve, to allow for
+            // a few more grants while a request is reserving its locks.
             Assert.InRange(needed, 4, 4 * 3 * 12);
         });
 
@@ -118,7 +119,7 @@ public sealed class PriorityTests
             Wait = TimeSpan.FromMinutes(1),
         };
 
-    /// <returns>A function that releases the lease.</returns>
+    /// <summary>Acquires a lock, a permit or the leadership, and returns a function that releases it.</summary>
     private static async Task<Func<Task>> HoldAsync(Coordination instance, string kind, string name, int priority)
     {
         AcquireOptions options = For(name, priority);

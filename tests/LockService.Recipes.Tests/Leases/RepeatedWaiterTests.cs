@@ -52,7 +52,7 @@ public sealed class RepeatedWaiterTests
             _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
             await site.PassAsync(s_second);
 
-            // Block the writer, so that both changes share its next write.
+            // Hold back this instance's writes to the lock, so that the release and the retry are batched into one write.
             Task<AcquireResult> again;
             using (second.Get<LeaseStore>().Of(LeaseKind.Lock).Queues.Enlist("a").RequestExclusiveAccess())
             {
@@ -70,7 +70,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Multilock_retry_that_arrives_before_the_disconnect_is_noticed_keeps_both_positions() =>
+    public Task Multilock_retry_keeps_its_position_in_both_queues_while_the_first_attempt_is_still_waiting() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -120,7 +120,7 @@ public sealed class RepeatedWaiterTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Key_reused_for_different_locks_does_not_block_other_waiters(bool isNoticedBefore) =>
+    public Task Idempotency_key_reused_for_different_locks_does_not_block_other_waiters(bool isNoticedBefore) =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
@@ -152,7 +152,7 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Waiter_whose_key_was_used_for_another_lock_fails_with_a_mismatch_at_its_turn() =>
+    public Task Waiter_whose_idempotency_key_was_reused_for_another_lock_fails_when_its_turn_comes() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());

@@ -13,13 +13,15 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Requests that change several znodes do so in one transaction, which the zxids of those znodes show.</summary>
+/// <summary>
+/// Requests that change several znodes do so in one transaction. The tests check this mostly by comparing the znodes' zxids.
+/// </summary>
 public sealed class SingleTransactionTests
 {
     private static readonly KeyedRequest s_key = IdempotentRequestsTests.Request("k");
 
     [Fact]
-    public Task Removing_a_once_value_ends_the_loader_and_writes_the_record_in_the_same_transaction() =>
+    public Task Removing_a_once_value_replaces_the_loader_and_writes_the_idempotency_record_atomically() =>
         Scenario.PlayAsync(async site =>
         {
             OnceRecipe once = site.Start().Once;

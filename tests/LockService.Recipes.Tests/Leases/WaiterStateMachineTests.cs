@@ -68,7 +68,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         Assert.Contains(Explore(Mutant, hasKey), found => found.Contains(violation, StringComparison.Ordinal));
     }
 
-    /// <returns>The violations, each with a shortest trace that leads to it.</returns>
+    /// <summary>Visits every reachable state, and returns the invariant violations, each with a shortest trace that leads to it.</summary>
     private List<string> Explore(Machine machine, bool hasKey)
     {
         var start = new World(WaiterStateMachine.Initial, Stored.Nothing);
@@ -122,7 +122,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         return invariants.Where(one => one.IsViolated).Select(one => one.Text);
     }
 
-    /// <summary>What can happen at any moment, without the waiter noticing.</summary>
+    /// <summary>The steps that can occur at any moment without the waiter's state machine receiving an event.</summary>
     private static IEnumerable<(string Step, World Next)> EnvironmentSteps(World world)
     {
         yield return ("shutdown begins", world with { IsDraining = true });
@@ -135,7 +135,8 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
         {
             yield return ("a retry or a session expiry removes the waiter", world with { Stored = Stored.Nothing });
 
-            // A liveness write can commit late. It stores the waiter's current value, and a detached waiter stays paused.
+            // A liveness write pauses or resumes the stored waiter, depending on whether its client seems alive, and can commit at any
+            // later time. It never resumes a detached waiter, that is, one that has been through Pausing or Suspending.
             yield return ("a liveness write pauses", world with { Stored = Stored.Paused });
             if (!world.IsDetached)
             {
@@ -160,7 +161,8 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
                     HasRespondedTwice = world.HasRespondedTwice || (hasResponded && next.Response != WaiterResponse.None),
                     IsDetached = world.IsDetached || world.State is WaiterState.Pausing or WaiterState.Suspending,
 
-                    // The first write fails either with NotApplied or with an exception that itself says "unknown".
+                    // A failed first write is modelled as one of two events: NotApplied, or Failed. For Failed, the exception itself tells
+                    // the client that the outcome is unknown.
                     IsReportedUnknown = world.IsReportedUnknown || (world.State, @event) is (WaiterState.Joining, WaiterEvent.Failed),
                 }
             );

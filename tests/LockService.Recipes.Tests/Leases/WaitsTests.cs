@@ -10,7 +10,7 @@ public sealed class WaitsTests
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public Task Timed_out_waiter_in_a_cycle_receives_the_deadlock() =>
+    public Task Timed_out_waiter_in_a_deadlock_receives_the_cycle_of_owners() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination here = site.StartWithoutUpkeep();
@@ -82,7 +82,8 @@ public sealed class WaitsTests
         Scenario.PlayAsync(async site =>
         {
             await using Coordination instance = site.StartWithoutUpkeep();
-            // Many locks make reading the graph slow, so that the owners change their locks during the read.
+            // Many locks make reading the wait-for graph slow, so that owner "a" releases one lock and waits for the other in the middle of
+            // the read. The graph can then show a cycle that never existed.
             await Task.WhenAll(
                 Enumerable.Range(0, 1_000).Select(i => Instances.GrantedAsync(instance.Locks.AcquireAsync($"a{i}", For("other"), default)))
             );

@@ -67,7 +67,9 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Trait("Category", "Long")]
     public Task Ten_thousand_held_locks_are_listed_and_a_page_of_a_thousand_takes_few_requests() => ListPageAsync(first: 0, count: 10_000);
 
-    /// <summary>Holds the locks with the given numbers and lists those from 5,000 to 5,999.</summary>
+    /// <summary>
+    /// Acquires <paramref name="count"/> consecutively numbered locks, then checks that listing numbers 5,000 to 5,999 takes few reads.
+    /// </summary>
     private async Task ListPageAsync(int first, int count)
     {
         Coordination holding = _instances.Start();

@@ -78,7 +78,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     }
 
     [Fact]
-    public async Task Thousand_leases_take_few_transactions_even_with_a_stale_cache_or_after_they_ended()
+    public async Task Renewing_or_releasing_1000_leases_takes_few_transactions_even_with_a_stale_cache()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, storeDeadline: s_long);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, storeDeadline: s_long);
@@ -88,7 +88,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         RenewedLeases renewed = await two.ManyLeases.RenewAsync(leases, null, null, default);
         int forRenewal = Transactions(two) - before;
         before = Transactions(one);
-        // This instance's cached versions are now stale.
+        // The other instance has renewed the leases, so the znode versions that the first instance has cached are stale.
         RenewedLeases renewedAgain = await one.ManyLeases.RenewAsync(leases, null, null, default);
         int forStaleKnowledge = Transactions(one) - before;
         before = Transactions(two);

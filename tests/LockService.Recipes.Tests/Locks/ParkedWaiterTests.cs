@@ -4,7 +4,10 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Locks;
 
-/// <summary>Multi-lock waiters with an idempotency key whose instance shuts down.</summary>
+/// <summary>
+/// Multi-lock waiters with an idempotency key whose instance shuts down. Such a waiter is parked: it keeps its queue positions for a short
+/// time, so that the client can retry at another instance.
+/// </summary>
 public sealed class ParkedWaiterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);

@@ -95,7 +95,7 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public Task Waiter_that_receives_the_value_releases_the_lease_granted_at_the_same_time(bool hasKey, bool isElsewhere) =>
+    public Task Waiter_that_receives_the_published_value_does_not_keep_the_loader_lease(bool hasKey, bool isElsewhere) =>
         Scenario.PlayAsync(async site =>
         {
             OnceRecipe loading = site.Start().Once;

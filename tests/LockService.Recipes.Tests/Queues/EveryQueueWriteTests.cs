@@ -238,14 +238,15 @@ public abstract class EveryQueueWriteTests(ZooKeeperFixture zookeeper, LossRunne
                 await AssertDeliveriesAsync(instance, tree, times, DeliveryState.Returned, deliveryCount: 1);
                 break;
             default:
-                // The messages were dead letters before, which took one more write.
+                // A redrive. The nack that turned the messages into dead letters during the preparation accounts for one more version.
                 await AssertDeliveriesAsync(instance, tree, 1 + times, DeliveryState.Returned, deliveryCount: 0);
                 break;
         }
     }
 
     /// <summary>
-    /// Asserts the state of both messages in their delivery records and markers, and that ready messages were announced exactly once.
+    /// Asserts the state of both messages in their delivery records and markers. Also asserts that the returns znode was written exactly
+    /// once if the messages became ready, and otherwise not at all.
     /// </summary>
     private static async Task AssertDeliveriesAsync(
         TestInstance instance,

@@ -150,7 +150,7 @@ public sealed class QueueCheckerTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(130, 0)]
-    public void Unknown_dequeue_outside_the_time_window_does_not_excuse_a_reordering(int secondsBefore, int secondsAfter)
+    public void Reordering_is_reported_if_the_dequeue_with_an_unknown_outcome_is_too_old_or_too_late(int secondsBefore, int secondsAfter)
     {
         Enqueue("a", "b");
         long asked = _checker.Now;

@@ -63,7 +63,7 @@ public sealed class QueueGroupTests
     [Theory]
     [InlineData(DeadLetterEffect.Continue)]
     [InlineData(DeadLetterEffect.Stop)]
-    public Task Dead_letter_unblocks_its_group_or_blocks_it_until_redriven_as_configured(DeadLetterEffect effect) =>
+    public Task Dead_letter_blocks_its_group_until_redriven_only_if_OnDeadLetter_is_Stop(DeadLetterEffect effect) =>
         Scenario.PlayAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
@@ -176,7 +176,7 @@ public sealed class QueueGroupTests
     [InlineData("0a1b2c3d-0-5-0-0123456789ABCDEF", false)]
     [InlineData("0a1b2c3d-0-5-0-0123", false)]
     [InlineData("0a1b2c3d-0-5-0-0123456789abcdef-1", false)]
-    public void Names_of_grouped_messages_have_one_spelling(string text, bool isName) =>
+    public void Grouped_message_name_is_parsed_only_in_its_canonical_form(string text, bool isName) =>
         Assert.Equal(isName ? text : null, MessageName.Parse(text)?.ToString());
 
     private static NewMessage Message(int number, string? group) => new(QueueTests.Bodies(number)[0]) { GroupId = group };

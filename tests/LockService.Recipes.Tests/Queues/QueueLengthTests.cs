@@ -47,7 +47,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
     }
 
     [Fact]
-    public async Task No_directory_is_longer_than_a_segment()
+    public async Task Long_queue_is_split_into_segments_of_at_most_1024_messages()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await FillAsync(instance);
@@ -120,7 +120,7 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
     }
 
     [Fact]
-    public async Task Unreadable_tail_does_not_stop_the_sweep_of_other_queues()
+    public async Task Sweep_does_not_throw_on_a_queue_with_an_unreadable_tail()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await EnqueueAndAcknowledgeAsync(instance, 1);
@@ -188,8 +188,8 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         int[] waits = [.. Enumerable.Range(0, Consumers).Select(consumer => LongestWait(order, consumer))];
         string figures = $"shares {string.Join(' ', shares)}, longest waits {string.Join(' ', waits)}";
         output.WriteLine(figures);
-        // One instance's turn lasts about 110 messages, and a consumer is served in every third turn. The longest waits measured are 380
-        // messages, against up to 1,200 without turn taking.
+        // The instances take turns of about 110 messages, so a consumer's instance is served in every third turn. The longest measured wait
+        // is 380 messages delivered to other consumers; without turn taking it is up to 1,200.
         Assert.True(waits.Max() < Math.Max(1_000, length / 20), figures);
         Assert.True(shares.Min() > length / Consumers / 4, figures);
     }
@@ -214,7 +214,10 @@ public abstract class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHe
         Assert.Equal(25, await one.Queue.CountAsync(QueueFolder.Messages));
     }
 
-    /// <summary>The tail shows how many messages the other instance has enqueued since the last count.</summary>
+    /// <summary>
+    /// An instance does not count the messages on every enqueue. It learns from the tail znode how many the other instance has enqueued
+    /// since its last count.
+    /// </summary>
     [Fact]
     public async Task Enqueues_of_another_instance_count_towards_the_maximum_length()
     {

@@ -79,7 +79,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Page_of_many_queues_takes_few_requests()
+    public async Task Listing_100_queues_uses_batched_reads_and_one_exists_request_per_queue()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         const int all = 1_000;

@@ -51,13 +51,13 @@ public sealed class QueueMessageTests
             Assert.Equal("reason 7", (await queues.Messages.FindAsync("q", id, s_never))!.Deliveries[^2].Reason);
         });
 
-    /// <summary>ZooKeeper closes the connection on a request of more than 1 MiB.</summary>
+    /// <summary>The nack's transaction must stay below 1 MiB, because ZooKeeper closes the connection on a larger request.</summary>
     [Fact]
     public Task Repeated_nack_of_100_messages_with_the_longest_reasons_and_owners_fits_in_a_transaction() =>
         Scenario.PlayAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
-            // The queue's name, with every character escaped, is part of the path of each dead-letter notice.
+            // Use a name that is very long when escaped, because it is part of the path of each dead-letter notice in the transaction.
             string queue = string.Concat(Enumerable.Repeat("\U00020000", 50));
             await queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 6 }, StateCondition.None, null, s_never);
             await queues.EnqueueAsync(queue, QueueTests.Bodies([.. Enumerable.Range(0, 100)]), s_never);
@@ -239,7 +239,8 @@ public sealed class QueueMessageTests
             QueueRecipe one = site.Start().Queues;
             QueueRecipe two = site.Start().Queues;
             await two.EnqueueAsync("q", QueueTests.Bodies(1, 2, 3), s_never);
-            // After this dequeue the instance has the ready messages cached, and does not read before its next lease.
+            // This dequeue fills the second instance's cache of ready messages, so its next dequeue tries to lease one without first
+            // reading that the queue is paused.
             Assert.Single(await two.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
 
             Assert.True((await one.PauseAsync("q", pauses: true, null, s_never))!.IsPaused);
@@ -270,7 +271,7 @@ public sealed class QueueMessageTests
                 );
                 if (message.DeliveryCount != 2)
                 {
-                    // The second delivery ends by lease expiry instead of a nack.
+                    // Nack every delivery except the second, which ends by lease expiry.
                     Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
                 }
 

@@ -65,14 +65,15 @@ public sealed class QueueProgressTests
                 queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(0.5), s_lease, default)
             );
 
-            // Every second conflict asks for a turn, and the others back off for at least 10 ms, during 3 s in all.
+            // The version counts the requests for a turn. Every second conflict sends one, and the conflicts in between back off for at
+            // least 10 ms, so the 3 s until the dequeue fails allow about 300.
             Assert.InRange((await site.Observer.ExistsAsync(tree.Returns))!.Value.Version, 1, 310);
         });
 
     [Theory]
     [InlineData("tail")]
     [InlineData("returns")]
-    public Task Dequeue_from_a_queue_that_lacks_a_fixed_znode_fails_without_retrying_and_other_queues_are_still_listed(string znode) =>
+    public Task Missing_tail_or_returns_znode_fails_the_dequeue_but_not_the_listing_of_other_queues(string znode) =>
         Scenario.PlayAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
@@ -91,17 +92,20 @@ public sealed class QueueProgressTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public Task Random_operations_at_two_instances_complete_and_agree_with_the_counts(int seed) => PlayRandomAsync(seed, steps: 500);
+    public Task Random_operations_on_two_instances_complete_and_keep_the_queue_delivering(int seed) => PlayRandomAsync(seed, steps: 500);
 
     [Theory]
     [Trait("Category", "Long")]
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public Task Many_random_operations_at_two_instances_complete_and_agree_with_the_counts(int seed) =>
+    public Task Many_random_operations_on_two_instances_complete_and_keep_the_queue_delivering(int seed) =>
         PlayRandomAsync(seed, steps: 10_000);
 
-    /// <summary>A 503 fails the test with its exception, and a loop that spins fails it with the scenario's timeout.</summary>
+    /// <summary>
+    /// Runs random queue operations on two instances. An operation that cannot complete fails the test, either with a
+    /// <see cref="StoreUnavailableException"/> or, if it spins, with the scenario's timeout.
+    /// </summary>
     private static Task PlayRandomAsync(int seed, int steps) =>
         Scenario.PlayAsync(async site =>
         {

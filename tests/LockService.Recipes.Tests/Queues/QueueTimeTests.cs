@@ -52,7 +52,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         });
 
     [Fact]
-    public Task Timers_of_messages_deleted_elsewhere_are_pruned_and_the_others_fire_on_time() =>
+    public Task Delay_timers_of_messages_purged_by_another_instance_are_pruned_while_a_valid_timer_fires_on_time() =>
         Scenario.PlayAsync(async site =>
         {
             (Coordination instance, QueueRecipe other) = (site.Start(), site.Start().Queues);
@@ -68,7 +68,8 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             }
 
             Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
-            // If this timer had been pruned, the sweep would have restored it with an extra second.
+            // The tight tolerance proves that the timer of the "kept" message was not pruned: the sweep would have restored it, but a
+            // second late.
             Assert.Equal(240, (site.Now - begin).TotalSeconds, tolerance: 0.2);
         });
 
@@ -114,7 +115,9 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
             Assert.Equal(1, (await queues.GetAsync("q", s_never))!.Ready);
         });
 
-    /// <summary>The instance runs without sweeps, which would start tracking the lease again and hide the bug.</summary>
+    /// <summary>
+    /// The instance runs without sweeps, because a sweep would track the lease again even if the late callback had wrongly dropped it.
+    /// </summary>
     [Fact]
     public Task Late_commit_callback_for_the_previous_lease_does_not_stop_the_expiry_of_the_current_one() =>
         Scenario.PlayAsync(async site =>
@@ -152,10 +155,11 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         });
 
     /// <summary>
-    /// All the concurrent writes assume that the segment still exists. The instance runs without sweeps, which would hide a dropped timer.
+    /// The test deletes the segment of "returned" markers, which the instance has cached as existing, so all the concurrent writes that end
+    /// the delays fail at first. The instance runs without sweeps, which would restore a dropped timer and hide the failure.
     /// </summary>
     [Fact]
-    public async Task Simultaneous_delays_all_end_although_their_target_segment_was_deleted()
+    public async Task Messages_with_the_same_delay_all_become_ready_although_the_segment_for_their_markers_was_deleted()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         instance.Time.Start(() => true);
@@ -204,7 +208,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         instance.Time.Start(() => true);
         NewMessage[] keyed = [Message(1) with { DeduplicationKey = "k" }];
         await instance.Queues.EnqueueAsync("q", keyed, null, s_never);
-        // This caches the queue's length, so that the next read is that of the key.
+        // This enqueue makes the instance count the queue's messages now, so that the read intercepted below is the read of the key.
         await instance.Queues.EnqueueAsync("q", [Message(2)], null, s_never);
         string keys = (await instance.Queue.TreeAsync())!.Value.Keys;
         string shard = $"{keys}/{Assert.Single((await instance.Direct.GetChildrenAsync(keys))!.Names)}";

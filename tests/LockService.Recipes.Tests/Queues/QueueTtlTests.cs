@@ -102,7 +102,7 @@ public sealed class QueueTtlTests
     [InlineData("ack")]
     [InlineData("nack")]
     [InlineData("timeout")]
-    public Task Lease_outlasts_the_ttl_but_cannot_be_extended_and_its_end_deletes_the_message(string end) =>
+    public Task Leased_message_past_its_ttl_cannot_be_extended_and_is_deleted_when_its_lease_ends(string end) =>
         Scenario.PlayAsync(async site =>
         {
             QueueRecipe queues = site.Start().Queues;
@@ -188,7 +188,8 @@ public sealed class QueueTtlTests
         });
 
     /// <summary>
-    /// Keeps the shared clock running. A complete instance would sweep, and take over the timers, when another one stops.
+    /// Starts an instance that only keeps the shared clock running. A fully started instance would sweep and take over the TTL timers when
+    /// another instance stops.
     /// </summary>
     private static Coordination StartWithoutSweeps(VirtualSite site)
     {

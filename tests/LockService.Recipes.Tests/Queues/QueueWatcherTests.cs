@@ -8,7 +8,7 @@ namespace LockService.Recipes.Tests.Queues;
 public sealed class QueueWatcherTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task Start_under_the_lock_that_the_callback_also_takes_does_not_deadlock()
+    public async Task Starting_the_watcher_while_holding_the_lock_that_its_callback_takes_does_not_deadlock()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         var gate = new Lock();

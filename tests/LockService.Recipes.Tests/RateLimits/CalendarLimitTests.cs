@@ -51,11 +51,11 @@ public sealed class CalendarLimitTests
         Assert.Equal(0, options.ApplyTo(level, At("2026-10-25T23:00:00Z")).Outcome.WaitMs);
     }
 
-    /// <summary>Otherwise a client could reset its quota by changing the time zone.</summary>
+    /// <summary>Tokens that were taken under the old period keep counting until the new period ends.</summary>
     [Theory]
     [InlineData("day", "UTC", "day", "America/New_York")]
     [InlineData("month", "UTC", "day", "UTC")]
-    public void Tokens_taken_under_one_period_count_under_another_until_it_ends(string name, string zone, string nextName, string nextZone)
+    public void Changing_the_time_zone_or_period_does_not_reset_the_quota(string name, string zone, string nextName, string nextZone)
     {
         var options = new TakeOptions
         {
@@ -85,7 +85,7 @@ public sealed class CalendarLimitTests
     [InlineData(30, 0)]
     [InlineData(1, 1)]
     [InlineData(-30, 0)]
-    public Task Count_survives_a_wall_clock_that_is_wrong_for_a_while(int days, int takenMeanwhile) =>
+    public Task Daily_token_count_is_kept_when_the_wall_clock_jumps_by_days_and_is_then_corrected(int days, int takenMeanwhile) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -122,7 +122,7 @@ public sealed class CalendarLimitTests
     }
 
     [Fact]
-    public void Clock_that_steps_back_across_midnight_erases_neither_day()
+    public void Clock_that_steps_back_across_midnight_keeps_the_token_counts_of_both_days()
     {
         var options = new TakeOptions { Limit = 10, Period = CalendarPeriod.Of("day", "UTC") };
         RateLimit? limit = null;

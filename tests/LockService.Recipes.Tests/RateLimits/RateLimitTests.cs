@@ -24,7 +24,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public async Task Take_counts_on_all_instances_and_a_rejected_take_changes_nothing()
+    public async Task Taken_tokens_are_visible_on_all_instances_and_a_rejected_take_changes_nothing()
     {
         RateLimitRecipe one = _instances.Start().RateLimits;
         RateLimitRecipe two = _instances.Start().RateLimits;
@@ -182,7 +182,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Take_with_a_smaller_burst_does_not_discard_the_tokens_of_a_larger_one()
+    public async Task Take_with_a_smaller_burst_does_not_cap_the_tokens_available_under_a_larger_burst()
     {
         RateLimitRecipe limits = _instances.Start().RateLimits;
         TakeOptions large = s_slow with { Limit = 100, Burst = 100 };

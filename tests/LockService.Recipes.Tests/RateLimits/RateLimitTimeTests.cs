@@ -98,7 +98,7 @@ public sealed class RateLimitTimeTests
         });
 
     [Fact]
-    public Task Reset_time_in_a_waiters_result_counts_from_the_response() =>
+    public Task Reset_duration_returned_to_a_waiter_is_measured_from_the_end_of_its_wait() =>
         Scenario.PlayAsync(async site =>
         {
             RateLimitRecipe limits = site.Start().RateLimits;
@@ -117,7 +117,10 @@ public sealed class RateLimitTimeTests
             Assert.InRange((await limits.GetAsync("a", default))!.Reset, TimeSpan.FromSeconds(0.9), TimeSpan.FromSeconds(1));
         });
 
-    /// <summary>The offset varies how old the written time is when the instance returns.</summary>
+    /// <summary>
+    /// The offset varies the length of the partition, and thus the age of the shared clock's last write to ZooKeeper when the instance
+    /// reconnects.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(250)]
@@ -216,7 +219,7 @@ public sealed class RateLimitTimeTests
                 }
             }
 
-            // A reservation that moves to before the reset is served at the reset.
+            // If the reset moved a reservation's due time to before the reset itself, the waiter is served at the time of the reset.
             (long At, long Cost)[] granted = [.. taken.Select(one => (Math.Max(one.Outcome.DueAtIn(level!.Meters[0]), removed), one.Cost))];
             foreach (long from in granted.Select(grant => grant.At))
             {

@@ -68,7 +68,7 @@ public sealed class RateMeterTests
     }
 
     [Fact]
-    public void Saturated_limit_grants_at_least_97_percent_and_its_state_stays_small()
+    public void Saturated_sliding_window_grants_about_97_percent_of_its_limit_or_more_and_its_state_stays_small()
     {
         var limit = new Driver(s_ten with { Limit = 1_000 });
         int taken = 0;
@@ -171,7 +171,7 @@ public sealed class RateMeterTests
     }
 
     [Fact]
-    public void Refund_never_exceeds_the_tokens_taken()
+    public void Refund_of_more_tokens_than_were_taken_does_not_raise_the_limit()
     {
         foreach (long? burst in new long?[] { null, 10 })
         {
@@ -197,7 +197,7 @@ public sealed class RateMeterTests
     }
 
     [Fact]
-    public void Takes_with_other_parameters_never_erase_what_was_counted()
+    public void Exhausted_limit_stays_exhausted_after_takes_with_a_different_window_burst_or_period()
     {
         var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
         TakeOptions[] slow = [hourly, hourly with { Burst = 3 }, new() { Limit = 3, Period = CalendarPeriod.Of("day", "UTC") }];
@@ -308,7 +308,9 @@ public sealed class RateMeterTests
 
         private RateLimitTime Time => new(Now, Now);
 
-        /// <summary>The grants since the last reset. A reservation that moved to before the reset is served at the reset.</summary>
+        /// <summary>
+        /// The grants since the last reset. If a reset moved a due time into the past, the grant is dated at the time of the reset.
+        /// </summary>
         internal List<(long At, long Cost)> Granted => [.. _taken.Select(one => (Math.Max(_from, one.Outcome.DueAtIn(Meter)), one.Cost))];
 
         internal bool Take(long cost, long waitMs)
@@ -383,7 +385,9 @@ public sealed class RateMeterTests
             }
         }
 
-        /// <summary>Fixes the times of past grants, so that later shifts move only reservations.</summary>
+        /// <summary>
+        /// Freezes the times of the grants that are already due, so that a later refund changes only the due times of reservations.
+        /// </summary>
         private void Settle()
         {
             foreach ((TakeOutcome Outcome, long Cost) one in _taken.Where(one => one.Outcome.DueAtIn(Meter) <= Now).ToArray())

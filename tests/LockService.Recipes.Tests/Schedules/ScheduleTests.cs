@@ -163,7 +163,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Limit_holds_when_more_schedules_than_fit_are_created_concurrently() =>
+    public Task Concurrent_creations_do_not_exceed_the_maximum_number_of_schedules() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances = [site.Start(), site.Start()];
@@ -183,7 +183,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Share_of_one_account_holds_under_concurrency_and_leaves_capacity_for_others() =>
+    public Task Concurrent_creations_do_not_exceed_an_accounts_schedule_quota_or_block_other_accounts() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination[] instances =
@@ -203,7 +203,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Sweep_frees_the_share_of_a_schedule_that_was_deleted_in_ZooKeeper() =>
+    public Task Sweep_frees_the_quota_used_by_a_schedule_that_was_deleted_directly_in_ZooKeeper() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start(options => options with { CallerSharePercent = 1 });
@@ -240,7 +240,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Paused_schedule_enqueues_nothing_survives_a_set_and_resumes_in_phase() =>
+    public Task Paused_schedule_stays_paused_when_set_again_and_resumes_at_its_original_run_times() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -278,7 +278,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Run_that_a_full_queue_blocks_for_too_long_is_shown_as_skipped() =>
+    public Task Run_blocked_too_long_by_a_full_queue_is_reported_as_skipped() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -361,7 +361,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Daily_schedule_has_no_extra_run_when_a_clock_that_was_behind_returns() =>
+    public Task Daily_schedule_has_no_extra_run_when_the_clock_is_set_back_30_days_and_then_corrected() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -374,7 +374,7 @@ public sealed class ScheduleTests
         });
 
     [Fact]
-    public Task Schedule_is_charged_to_the_concurrent_setter_whose_settings_were_stored() =>
+    public Task Concurrent_sets_charge_the_schedule_to_the_account_whose_settings_were_stored() =>
         Scenario.PlayAsync(async site =>
         {
             ScheduleRecipe schedules = site.Start().Schedules;

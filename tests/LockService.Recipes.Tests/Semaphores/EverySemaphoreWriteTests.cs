@@ -79,7 +79,7 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
             }
         );
 
-    /// <summary>Both instances compete for the last permit or release the same lease.</summary>
+    /// <summary>Both instances request two of the three permits, or both release the same lease.</summary>
     [Theory]
     [InlineData(Change.Acquire)]
     [InlineData(Change.AcquireMembers)]

@@ -129,7 +129,10 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Assert.Empty((await _instances.Observer.QueueAsync("p", "semaphores")).Holders);
     }
 
-    /// <summary>JSON encoders write some characters with up to six times their size.</summary>
+    /// <summary>
+    /// The member names are padded with the given character. JSON encoders may escape "+" and emoji, which makes the names up to six times
+    /// larger, and the stored pool must still fit in a request to ZooKeeper.
+    /// </summary>
     [Theory]
     [InlineData("m")]
     [InlineData("+")]

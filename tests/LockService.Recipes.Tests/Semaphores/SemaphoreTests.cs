@@ -41,7 +41,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Implicit_semaphore_keeps_the_limit_of_its_first_acquire_while_it_is_in_use()
+    public async Task Implicitly_created_semaphore_keeps_the_limit_of_its_first_acquire_while_it_is_in_use()
     {
         Assert.IsType<PermitResult.NotFound>(await _one.AcquireAsync("s", Permits(), default));
         PermitGrant grant = await GrantedAsync(_one.AcquireAsync("s", Permits(limit: 2), default));
@@ -57,7 +57,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Explicit_semaphore_persists_and_honours_preconditions()
+    public async Task Explicitly_set_semaphore_persists_without_holders_and_honours_preconditions()
     {
         Assert.Null(await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: true), null, default));
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: false), null, default))!;
@@ -137,7 +137,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public async Task Changing_limit_is_never_exceeded_and_all_waiters_are_served()
+    public async Task Holders_never_exceed_the_highest_limit_so_far_and_all_waiters_are_served_while_the_limit_changes()
     {
         const int clients = 50;
         await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, null, default);

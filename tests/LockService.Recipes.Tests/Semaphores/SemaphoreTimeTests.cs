@@ -99,7 +99,7 @@ public sealed class SemaphoreTimeTests
             await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
         });
 
-    /// <summary>Each round lowers the limit at a later moment of an acquire through another instance.</summary>
+    /// <summary>Each round lowers the limit 200 µs later, relative to the start of an acquire on another instance.</summary>
     [Fact]
     public Task Acquire_racing_with_a_lowered_limit_never_exceeds_it() =>
         Scenario.PlayAsync(async site =>

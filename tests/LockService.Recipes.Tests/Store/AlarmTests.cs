@@ -60,7 +60,7 @@ public sealed class AlarmTests
         Assert.Contains("ours", reason, StringComparison.Ordinal);
     }
 
-    /// <summary>An exception in a timer callback would end the process.</summary>
+    /// <summary>The late timer callback must not throw, because an exception in a timer callback would end the process.</summary>
     [Fact]
     public async Task Timer_callback_that_arrives_after_the_run_does_nothing()
     {

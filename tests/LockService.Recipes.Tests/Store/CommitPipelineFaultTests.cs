@@ -134,7 +134,7 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
     }
 
     [Fact]
-    public async Task Deleted_sequence_znode_makes_a_lost_batch_unknown_and_the_pipeline_continues()
+    public async Task Lost_batch_has_an_unknown_outcome_if_its_sequence_znode_was_deleted_and_later_writes_commit()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await ReconnectAsync(instance);

@@ -15,7 +15,7 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
     private static readonly Deadline s_unlimited = new(long.MaxValue);
 
     [Fact]
-    public async Task Contended_resource_uses_separate_pipelines_and_does_not_delay_other_writes()
+    public async Task Conflicting_writes_get_their_own_pipelines_so_that_other_writes_are_not_resent()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.CommitAsync(Creation("/hot"));
@@ -35,7 +35,8 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
         Assert.All(results, result => Assert.True(result.Committed));
         string[] markers = [.. (await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names.Order()];
         Assert.Equal(1 + colliding.Length, markers.Length);
-        // The common pipeline committed the first creation and at most two more batches. A failed batch does not change the sequence znode.
+        // The sequence znode of the common pipeline counts its committed batches: the creation of /hot, then one or two batches for the ten
+        // other writes. The three conflicts at the start do not count, because a failed batch changes nothing.
         Assert.InRange((await instance.Direct.ExistsAsync($"/lockservice/commit/{markers[0]}"))!.Value.Version, 2, 3);
         // Each conflicting write had its own pipeline, so nothing was resent.
         Assert.InRange(Multis(instance) - before, 11, 12);
@@ -88,12 +89,13 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
         instance.Proxy.Resume();
         await Task.WhenAll(lanes);
 
-        // The allowance fits two of the four transactions, so the cache is flushed twice.
+        // Only two of the four 500-byte transactions fit in the allowance, and 900 bytes are already used. So ZooKeeper's commit log cache
+        // is flushed twice, each time by sending 500 tiny transactions.
         Assert.Equal(2 * 500, Multis(instance) - before);
     }
 
     [Fact]
-    public void Send_times_index_stays_bounded_after_many_transactions()
+    public void Ring_buffer_index_of_SendTimes_wraps_around_instead_of_growing()
     {
         var times = new SendTimes();
         for (long zxid = 1; zxid <= 1_000; zxid++)
@@ -101,7 +103,7 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
             times.Record(zxid, sentAt: 10 * zxid);
         }
 
-        // Two billion transactions would take too long, so check directly that the index cannot overflow.
+        // Overflowing the index would take two billion transactions, so check by reflection that it stays within the 64 slots.
         Assert.InRange((int)typeof(SendTimes).GetField("_next", BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(times)!, 0, 63);
         Assert.Equal(9_990, times.Before(999));
     }

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Tests.Store;
 /// <summary>The commit pipeline when ZooKeeper rejects writes, for example because of an ACL.</summary>
 public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    /// <summary>Well below the request deadline, which is 20 s in these tests.</summary>
+    /// <summary>How long a test waits for a write to complete: well below the request deadline, which is 20 s in these tests.</summary>
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(10);
 
     [Fact]
@@ -86,8 +86,8 @@ public sealed class CommitPipelineRejectionTests(ZooKeeperFixture zookeeper) : I
         await first;
 
         Assert.Equal(units.Select(one => (one.Error, one.FailedIndex)), results.Select(result => (result.Error, result.FailedIndex)));
-        // The transactions: the first write, a failure, a failure with prefetch, a failure that the prefetch could not predict, and the
-        // commit.
+        // The expected transactions are: (1) the write of /first; (2) the batch, which fails; (3) the batch again, which fails and
+        // prefetches the znodes to predict the other conflicts; (4) possibly a failure that was not predicted; (5) the commit.
         Assert.InRange(Multis(instance) - before, 4, 5);
 
         static AtomicWrite New() => new("/r");

@@ -132,7 +132,8 @@ public sealed class CommitPipelineRotationTests(ZooKeeperFixture zookeeper) : IC
 
         await instance.CommitAsync(Creation("/p/next"));
 
-        // One empty attempt, then the next write. The empty attempt advances the version, so the lost attempt can never be applied.
+        // The pipeline sends an empty transaction and then the next write. The empty transaction advances the version of the sequence
+        // znode, so the lost batch would fail its version check if it still arrived.
         Assert.Equal(before + 2, instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi));
         Assert.Equal(["next"], (await instance.Direct.GetChildrenAsync("/p"))!.Names);
     }

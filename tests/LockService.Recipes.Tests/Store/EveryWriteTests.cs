@@ -192,7 +192,10 @@ public abstract class EveryWriteTests(ZooKeeperFixture zookeeper, LossRunner und
 
     private static StateCondition Unchanged(string[] prepared) => new(true, [long.Parse(prepared[0], CultureInfo.InvariantCulture)]);
 
-    /// <summary>The number of returned messages, which must be the same in the delivery records and the markers.</summary>
+    /// <summary>
+    /// Counts the delivery records in the Returned state, and asserts that the queue's Returned folder has the same number of marker
+    /// znodes.
+    /// </summary>
     private static async Task<int> AvailableAsync(TestInstance instance)
     {
         IReadOnlyList<string> marked = await instance.Queue.PathsAsync(QueueFolder.Returned);

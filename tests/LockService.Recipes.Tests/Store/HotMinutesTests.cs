@@ -58,7 +58,7 @@ public sealed class HotMinutesTests
     }
 
     [Fact]
-    public void Usage_counts_for_five_minutes()
+    public void Usage_is_forgotten_after_five_minutes()
     {
         var minutes = new HotMinutes(_clock);
         for (int minute = 0; minute < 7; minute++)

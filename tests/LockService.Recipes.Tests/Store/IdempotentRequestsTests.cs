@@ -123,7 +123,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Retry_rejected_by_the_effect_of_its_original_replays_the_original_result()
+    public async Task Retry_replays_the_original_result_even_if_executing_it_again_would_be_rejected()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -175,7 +175,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public async Task Keys_work_after_the_record_directory_was_deleted()
+    public async Task Idempotency_keys_work_after_the_directory_of_their_records_was_deleted()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await IncrementAsync(instance, Request("k"));
@@ -190,19 +190,6 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, KeyedRequest? request, long max = long.MaxValue) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions { Key = request, Max = max }, s_never);
-
-    private static async Task<bool> TryAsync(Func<Task> call)
-    {
-        try
-        {
-            await call();
-            return true;
-        }
-        catch (CoordinationException)
-        {
-            return false;
-        }
-    }
 
     /// <summary>Rewrites a reply into a NoNode error.</summary>
     private static byte[] NoNode(byte[] reply)

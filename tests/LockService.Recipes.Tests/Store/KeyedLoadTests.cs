@@ -16,7 +16,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task The_final_value_is_the_number_of_distinct_keys_with_100000_keys() => IncrementAsync(keys: 100_000, keysPerFault: 2_000);
+    public Task Counter_is_incremented_once_per_idempotency_key_for_100000_keys() => IncrementAsync(keys: 100_000, keysPerFault: 2_000);
 
     private async Task IncrementAsync(int keys, int keysPerFault)
     {

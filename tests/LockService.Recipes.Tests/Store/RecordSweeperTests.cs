@@ -25,7 +25,7 @@ public sealed class RecordSweeperTests
     private static readonly TimeSpan s_maxLateness = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public Task Each_record_is_kept_for_its_own_retention_and_deleted_within_five_seconds() =>
+    public Task Each_record_is_kept_for_its_own_retention_and_deleted_at_most_5s_after_that_ends() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();
@@ -45,7 +45,7 @@ public sealed class RecordSweeperTests
         });
 
     [Fact]
-    public Task Retry_with_another_retention_is_replayed() =>
+    public Task Retry_that_asks_for_a_different_retention_is_still_replayed() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();

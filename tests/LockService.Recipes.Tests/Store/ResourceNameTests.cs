@@ -21,7 +21,7 @@ public sealed class ResourceNameTests
         Assert.Equal((node, name), (ResourceName.ToNode(name), ResourceName.OfNode(node)));
     }
 
-    /// <summary>Otherwise two znodes would be listed under the same name.</summary>
+    /// <summary>If a noncanonical escape were decoded, two different znodes could be listed under the same resource name.</summary>
     [Theory]
     [InlineData("a%41")]
     [InlineData("a%2fb")]

@@ -41,7 +41,7 @@ public sealed class RetryBoundTests
         });
 
     [Fact]
-    public Task Failing_cleanup_outlasts_an_outage_and_is_abandoned_once_it_has_failed_for_the_limit_while_connected() =>
+    public Task Failing_cleanup_is_abandoned_at_the_retry_limit_which_counts_only_time_while_connected() =>
         Scenario.PlayAsync(async site =>
         {
             bool isConnected = false;
@@ -67,7 +67,8 @@ public sealed class RetryBoundTests
             await site.Start()
                 .Configuration.PutAsync("key", new NewConfig("1"u8.ToArray(), "text/plain", "test", null), StateCondition.None, null);
 
-            // Without its body, the key looks as if it had been replaced during every attempt.
+            // Delete the znode that holds the key's value. Every attempt then finds the value missing, concludes that the key was replaced
+            // concurrently, and retries.
             string body = Assert.Single((await site.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
             await site.Observer.DeleteAsync($"/lockservice/bodies/{body}", -1);
 

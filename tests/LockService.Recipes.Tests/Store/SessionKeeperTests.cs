@@ -23,7 +23,8 @@ public sealed class SessionKeeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
         long before = sessions.OutageEndedAt;
         (ZooKeeperProxy used, ZooKeeperProxy other) = first.Connects.Count > 0 ? (first, second) : (second, first);
 
-        // The session moves within milliseconds of the timeout, so only the silence before it can make this an outage.
+        // The client reconnects through the other proxy within milliseconds of its read timeout. That disconnection is too short to be an
+        // outage, so one is recorded only if the silence before the timeout is counted too.
         used.Stall();
 
         await Eventually.TrueAsync("the session has moved", () =>

@@ -29,14 +29,15 @@ public sealed class SharedClockTests
             await site.PassAsync(TimeSpan.FromMinutes(1));
 
             Assert.InRange(known, 5_000_000, 5_000_000 + (site.Now - begin).TotalMilliseconds);
-            // The clock loses at most a millisecond per read.
+            // The clock subtracts a millisecond at every read of its znode to offset drift, so it may be up to 100 ms behind after a
+            // minute.
             Assert.InRange(time.Now, 5_059_900, 5_000_000 + (site.Now - begin).TotalMilliseconds);
             string written = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/clock"))!.Data.Span);
             Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
         });
 
     [Fact]
-    public Task Instance_that_starts_while_none_is_elected_agrees_with_the_others() =>
+    public Task Instance_that_starts_while_no_instance_is_elected_to_tick_agrees_with_the_running_clock() =>
         Scenario.PlayAsync(async site =>
         {
             await using Coordination one = site.StartWithoutUpkeep();
@@ -79,7 +80,7 @@ public sealed class SharedClockTests
     [InlineData(100)]
     [InlineData(400)]
     [InlineData(700)]
-    public Task Instance_that_starts_between_two_ticks_is_not_behind_when_it_knows_the_time(int sinceTickMs) =>
+    public Task Instance_that_starts_between_two_ticks_synchronizes_promptly_and_is_not_behind(int sinceTickMs) =>
         Scenario.PlayAsync(async site =>
         {
             SharedClock running = site.Start().Get<SharedClock>();
@@ -114,7 +115,7 @@ public sealed class SharedClockTests
         });
 
     [Fact]
-    public Task Partitioned_instance_brackets_the_time_of_the_others() =>
+    public Task Now_and_Latest_of_a_partitioned_instance_enclose_the_time_of_a_connected_instance() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -130,7 +131,7 @@ public sealed class SharedClockTests
         });
 
     [Fact]
-    public Task Instances_know_the_time_as_soon_as_an_outage_of_all_of_them_ends() =>
+    public Task Clocks_are_synchronized_again_as_soon_as_an_outage_of_all_instances_ends() =>
         Scenario.PlayAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -146,7 +147,7 @@ public sealed class SharedClockTests
         });
 
     [Fact]
-    public Task Instance_on_a_slow_network_brackets_the_time_and_becomes_exact_when_the_network_recovers() =>
+    public Task Now_and_Latest_enclose_the_true_time_on_a_slow_network_and_converge_when_it_recovers() =>
         Scenario.PlayAsync(async site =>
         {
             SharedClock near = site.Start().Get<SharedClock>();

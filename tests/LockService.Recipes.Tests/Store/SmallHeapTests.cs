@@ -47,7 +47,8 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
                 .Range(0, Callers)
                 .Select(async caller =>
                 {
-                    // Send at least 200 requests even on a slow machine. That many crashed the server before writes were limited.
+                    // Continue until 200 calls have succeeded, even on a slow machine. Without the service's limits on writes, that many
+                    // are enough to exhaust the server's heap.
                     for (int i = 1; (!time.IsCancellationRequested || answers.Done < 200) && !server.HasEnded; i++)
                     {
                         await answers.CountAsync(() => instance.Queues.EnqueueAsync($"q{caller}", s_largest, null, default));

@@ -31,7 +31,7 @@ public sealed class SweepTests
 
             var log = new RecordingLogger<Coordination>();
             await using var sweeping = new Coordination(site.Options(), site.Clock, new OneLog(log));
-            // The second sweep comes after the default interval.
+            // Wait for two sweeps: the one at start-up, and the next one after the default interval.
             await site.PassAsync(TimeSpan.FromMinutes(1.1));
 
             Assert.Empty(await site.Observer.ContendersAsync("open-1"));

@@ -15,7 +15,10 @@ internal readonly record struct Answer<T>(int Status, T? Value = default)
     internal const int Unavailable = 503;
     internal const int Unknown = 504;
 
-    /// <summary>Stands for the API's <c>409 idempotency-in-progress</c>, to distinguish it from <see cref="Held"/>.</summary>
+    /// <summary>
+    /// A substitute status for the API's <c>409 idempotency-in-progress</c>, which could otherwise not be told from <see cref="Held"/>,
+    /// also a 409.
+    /// </summary>
     internal const int InProgress = 425;
 
     /// <summary>What the status implies about the request's effect.</summary>

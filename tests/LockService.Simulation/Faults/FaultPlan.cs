@@ -10,7 +10,10 @@ namespace LockService.Simulation.Faults;
 /// </remarks>
 internal sealed class FaultPlan
 {
-    /// <summary>The approximate number of injection points in a history, used to turn a fault count into a probability.</summary>
+    /// <summary>
+    /// The approximate number of points in a history at which a fault can be injected. The desired number of faults is divided by it to get
+    /// the probability of a fault at each point.
+    /// </summary>
     private const double Moments = 3_000;
 
     private const double LeastMs = 1;
@@ -37,7 +40,7 @@ internal sealed class FaultPlan
         };
         _kinds = [.. Enum.GetValues<FaultKind>().Where(_ => _random.Next(3) == 0)];
         _chance = _kinds.Length == 0 ? 0 : most / Moments;
-        // Cap the total. Faults cause retries, retries add injection points, and those would cause yet more faults.
+        // Cap the total number of faults. Faults cause retries, and the extra traffic would attract yet more faults.
         _most = 2 * most;
         _lostCalls = most > 0 && _kinds.Contains(FaultKind.CallsLost) ? 0.02 * most : 0;
         _kinds = [.. _kinds.Except([FaultKind.CallsLost])];
@@ -181,8 +184,8 @@ internal sealed class FaultPlan
     }
 
     /// <summary>
-    /// Records a fault. The recovery period adds two thirds of the session timeout to detect a dead connection, and a few seconds to
-    /// reconnect.
+    /// Records a fault and the time by which the service must have recovered: the fault's end, plus two thirds of the session timeout to
+    /// detect a dead connection, plus a few seconds to reconnect.
     /// </summary>
     private void Note(FaultKind kind, int place, TimeSpan lasts, string? what = null)
     {

@@ -6,8 +6,8 @@ namespace LockService.Simulation.Faults;
 internal sealed class FaultTimes
 {
     /// <summary>
-    /// The permitted overshoot without faults: up to 25 ms until the expiry check, then a read, a write, and the response to the next
-    /// holder.
+    /// How long after a lease's expiry the next holder may receive its grant (the overshoot) when there are no faults. It allows up to 25
+    /// ms until the expiry check, and then a read, a write, and the response.
     /// </summary>
     private static readonly TimeSpan s_calm = TimeSpan.FromMilliseconds(150);
 
@@ -30,7 +30,7 @@ internal sealed class FaultTimes
 
     /// <param name="from">When the fault began.</param>
     /// <param name="whole">When the fault ended.</param>
-    /// <param name="to">When the service has recovered from it at the latest.</param>
+    /// <param name="to">The time by which the service must have recovered from the fault.</param>
     internal void Add(TimeSpan from, TimeSpan whole, TimeSpan to)
     {
         _times.Add((from, to));
@@ -38,8 +38,8 @@ internal sealed class FaultTimes
     }
 
     /// <summary>
-    /// Returns the overshoot limit for each expired lease. After an outage instances restart the TTL, so a lease that overlapped a fault
-    /// may last one full TTL beyond the recovery.
+    /// Returns a function that computes how late a given lease may expire. After an outage, instances restart the TTL, so a lease that
+    /// overlapped a fault may last one full TTL beyond the recovery.
     /// </summary>
     /// <param name="drift">The maximum rate error of the instances' clocks. Recorded TTLs are shortened by this fraction.</param>
     /// <param name="distance">The one-way latency to ZooKeeper.</param>

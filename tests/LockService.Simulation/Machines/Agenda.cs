@@ -62,7 +62,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
         {
             if (Advance())
             {
-                // Re-queue behind the work that the last steps have started.
+                // Queue the scheduler again, behind the thread-pool work that the steps just executed have queued.
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             }
             else
@@ -76,7 +76,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
         }
     }
 
-    /// <returns>False when the run has completed.</returns>
+    /// <returns>False if the run has completed. True if pending thread-pool work must run before the next step.</returns>
     private bool Advance()
     {
         while (IsReady())

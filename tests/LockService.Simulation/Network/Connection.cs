@@ -37,7 +37,7 @@ internal sealed class Connection
     /// <summary>Called before each frame reaches the session, and with null on close.</summary>
     internal Action<byte[]?> Answering { get; init; } = static _ => { };
 
-    /// <summary>Whether the client has not closed the connection.</summary>
+    /// <summary>True until the client closes the connection.</summary>
     internal bool IsOpen { get; private set; } = true;
 
     /// <summary>Closes the client's side. Data already sent is still delivered.</summary>

@@ -34,7 +34,10 @@ internal sealed class ServedClient
 
     internal bool IsBehind { get; }
 
-    /// <summary>The requests queued at the follower. Ordered requests wait until the leader has committed them.</summary>
+    /// <summary>
+    /// The requests queued at the follower. <c>IsOrdered</c> marks the requests that go through the leader, such as writes and syncs. They
+    /// stay queued until the follower has applied them, and so do the reads behind them.
+    /// </summary>
     internal Queue<(byte[] Frame, bool IsOrdered)> Waiting { get; } = new();
 
     /// <summary>Whether replies are discarded, to simulate a crash between the commit and the reply.</summary>

@@ -29,8 +29,8 @@ internal sealed class SimulatedServer
     private readonly List<Change> _uncommitted = [];
 
     /// <summary>
-    /// When each session last sent a frame. With a follower, this class expires sessions itself, so that both servers do so at the same
-    /// zxid.
+    /// When each session last sent a frame. If there is a follower, this class expires sessions instead of the server core, so that the
+    /// leader and the follower expire a session at the same zxid.
     /// </summary>
     private readonly Dictionary<long, (SessionIdentity Session, long HeardAt)> _sessions = [];
 
@@ -47,7 +47,7 @@ internal sealed class SimulatedServer
     /// <param name="agenda">The scheduler.</param>
     /// <param name="random">Decides which clients connect to the follower.</param>
     /// <param name="options">The embedded store's settings.</param>
-    /// <param name="lag">Returns the follower's replication delay, or null for no follower.</param>
+    /// <param name="lag">Returns the follower's replication delay. Pass null to run without a follower.</param>
     internal SimulatedServer(Agenda agenda, Random random, EmbeddedStoreOptions options, Func<TimeSpan>? lag)
     {
         (_agenda, _random, _options, _lag) = (agenda, random, options, lag);

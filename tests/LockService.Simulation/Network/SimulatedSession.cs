@@ -13,8 +13,8 @@ namespace LockService.Simulation.Network;
 internal sealed class SimulatedSession : ClientSession
 {
     /// <summary>
-    /// The session behaves as if the ensemble had three servers: an attempt gets a third of the session timeout, and three attempts are one
-    /// backoff round.
+    /// The number of servers that the session pretends to have. Each connection attempt gets a third of the session timeout, and the
+    /// backoff counts three attempts as one pass through the server list.
     /// </summary>
     private const int Servers = 3;
 

@@ -15,7 +15,7 @@ internal sealed class Witness
 {
     private const string Root = "/lockservice";
 
-    /// <summary>The xid of all its reads. One value suffices, because replies arrive in order.</summary>
+    /// <summary>The xid of every read that the witness sends. One value suffices, because replies arrive in order.</summary>
     private const int ReadXid = 2;
     private readonly List<(long Zxid, LoggedChange Change)> _changes = [];
 
@@ -45,7 +45,7 @@ internal sealed class Witness
         });
     }
 
-    /// <summary>Reads the znodes that the last request wrote, before the next request can overwrite them.</summary>
+    /// <summary>Reads the znodes that the server's most recent request wrote, before the next request can overwrite them.</summary>
     internal void Look()
     {
         foreach (string path in _connection!.TakeWritten())

@@ -73,8 +73,8 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     }
 
     /// <summary>
-    /// Returns a token source that, with probability 1/<paramref name="hungUpOneIn"/>, disconnects the request within
-    /// <paramref name="mostMs"/>.
+    /// Returns a token source that simulates an impatient client. With probability 1/<paramref name="hungUpOneIn"/> it is cancelled after a
+    /// random delay of up to <paramref name="mostMs"/> milliseconds. Otherwise it is never cancelled.
     /// </summary>
     internal CancellationTokenSource Patience(int hungUpOneIn, int mostMs) =>
         _random.Next(hungUpOneIn) == 0

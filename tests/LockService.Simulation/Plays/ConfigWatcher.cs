@@ -15,7 +15,7 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     /// <summary>The maximum time before the watcher closes a stream and reconnects.</summary>
     private const int LongestStreamMs = 3_000;
 
-    /// <summary>The resolution of waits.</summary>
+    /// <summary>The shortest wait that timers support. The watcher stops reading a stream when less time than this remains.</summary>
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(1);
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);

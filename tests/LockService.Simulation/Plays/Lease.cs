@@ -4,7 +4,7 @@ using LockService.Recipes.Semaphores;
 
 namespace LockService.Simulation.Plays;
 
-/// <summary>A lease on a lock, a multi-lock, a leadership or semaphore permits.</summary>
+/// <summary>A lease on a lock, on several locks, on the leadership of an election, or on semaphore permits.</summary>
 internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited)
 {
     /// <summary>The pool members that the lease covers.</summary>
@@ -18,7 +18,9 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
     /// <summary>How long the resource stays unavailable after the lease expires.</summary>
     internal TimeSpan LockDelay { get; init; }
 
-    /// <summary>How long the resource stays unavailable after the grant, even if it is released.</summary>
+    /// <summary>
+    /// The minimum time, counted from the grant, for which the resource stays unavailable even if it is released earlier.
+    /// </summary>
     internal TimeSpan MinHold { get; init; }
 
     /// <summary>The number of semaphore permits, or 0 for other resources.</summary>

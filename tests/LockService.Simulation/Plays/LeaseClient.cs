@@ -71,8 +71,8 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         LockOperation wanted = Later(LockCall.Renew, held);
         TimeSpan? ttl = _random.Next(3) == 0 ? TimeSpan.FromMilliseconds(_random.Next(500, 4_000)) : null;
         wanted = wanted with { Ttl = ttl * (1 - cluster.Drift) ?? wanted.Ttl };
-        // Use a key only if the TTL is unchanged. The retry of a renewal that shortened the TTL could correctly find the lease expired,
-        // which the checker would report as an early expiry.
+        // Use an idempotency key, and therefore retries, only if the TTL is unchanged. If a first attempt shortened the TTL, the retry
+        // could correctly find the lease expired, and the checker would report that as an early expiry.
         string? key = ttl is null && _random.Next(4) == 0 ? string.Create(CultureInfo.InvariantCulture, $"{name}-{++_renewals}") : null;
         Answer<Lease> answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: false);
         while (key is not null && answer.NeedsRepetition && MayRepeat(wanted))
@@ -163,7 +163,8 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
 
     /// <summary>
-    /// Retries stop after half the retention period, so that the idempotency record still exists when the last one is executed.
+    /// Whether the operation may still be retried. Retries stop after half the retention period of idempotency records, so that the record
+    /// still exists when the last retry is executed.
     /// </summary>
     private bool MayRepeat(LockOperation wanted) => history.Now - wanted.Invoked < cluster.Retention / 2;
 

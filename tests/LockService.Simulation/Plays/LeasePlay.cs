@@ -6,8 +6,9 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// The workload for locks, multi-locks, elections and semaphores. Clients use both modes, wait or do not, disconnect, retry with an
-/// idempotency key, renew concurrently through other instances, let leases expire, and write and release too late.
+/// The workload for locks, multi-locks, elections and semaphores. Clients acquire in shared and exclusive mode, with and without waiting.
+/// They also disconnect, retry with an idempotency key, renew concurrently through other instances, and stall until their lease has expired
+/// before they write to a fenced store and release.
 /// </summary>
 internal sealed class LeasePlay : IPlay
 {
@@ -64,8 +65,8 @@ internal sealed class LeasePlay : IPlay
             new Dictionary<string, double>()
         );
 
-        // Check the overshoot only for single locks. For the other kinds, the next waiter can have valid reasons not to be granted at the
-        // expiry, such as waiting for other locks.
+        // Limit the delay from an expiry to the next grant only for single locks. For the other kinds, the next waiter can have a valid
+        // reason to keep waiting, such as needing another lock as well.
         yield return _kind == LeaseKind.Single
             ? LeaseChecker.Check(_history, faults.Allow(_cluster.Drift, _cluster.Distance))
             : LeaseChecker.Check(_history, TimeSpan.MaxValue);
@@ -83,7 +84,7 @@ internal sealed class LeasePlay : IPlay
 
         if (_kind == LeaseKind.Several)
         {
-            // The tolerance covers differences between the instances' shared clocks after faults, and clock drift.
+            // The tolerance covers clock drift, and the differences between the instances' estimates of the shared clock after faults.
             yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300));
         }
 
@@ -94,8 +95,8 @@ internal sealed class LeasePlay : IPlay
     }
 
     /// <summary>
-    /// The transaction log, restricted to this workload's resources. The log checker needs each request's priority, which only its own
-    /// workload knows.
+    /// Returns the transaction log, restricted to this workload's resources. Another workload's locks must be left out, because the log
+    /// checker needs each request's priority, which is recorded only in the history of the workload that sent it.
     /// </summary>
     private IEnumerable<LoggedTransaction> LogOf(string folder)
     {

@@ -10,11 +10,15 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// The workload for <c>once</c> values. Loaders are slow, give up, vanish, renew, or publish too late, and values are occasionally removed.
+/// The workload for <c>once</c> values. The client that is chosen to compute a value (the loader) may be slow, give up, vanish, renew its
+/// lease, or publish too late. Values are occasionally removed.
 /// </summary>
 internal sealed class OncePlay : IPlay
 {
-    /// <summary>The tolerance for differences between the instances' shared clocks, plus the latency of requests.</summary>
+    /// <summary>
+    /// The tolerance for when a published value expires. It covers request latency and the differences between the instances' estimates of
+    /// the cluster-wide shared clock.
+    /// </summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(2);
 
     private readonly Cluster _cluster;

@@ -13,10 +13,10 @@ namespace LockService.Simulation.Plays;
 /// </summary>
 internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOnlyList<string> names)
 {
-    /// <summary>The highest limit that it sets.</summary>
+    /// <summary>The highest permit limit that a semaphore is given.</summary>
     internal const int Most = 6;
 
-    /// <summary>How long a waiter may wait for free permits in a history without faults.</summary>
+    /// <summary>How long the first waiter may keep waiting although enough permits are free. Checked only in runs without faults.</summary>
     private static readonly TimeSpan s_idle = TimeSpan.FromSeconds(1);
 
     private readonly Random _random = cluster.Random;

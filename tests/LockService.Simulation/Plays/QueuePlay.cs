@@ -99,7 +99,8 @@ internal sealed class QueuePlay : IPlay
                     Array.ForEach(bodies, body => _checker.Enqueued(producer, priority, body, certain: true, group));
                     break;
                 case CallOutcome.Unknown:
-                    // This enqueue may be applied after the producer's next one, so record each message under a new producer id.
+                    // This enqueue may be applied after the producer's next enqueue. Record each message under a new producer id, to exempt
+                    // it from the check that each producer's messages are delivered in order.
                     Array.ForEach(bodies, body => _checker.Enqueued(_producers++, priority, body, certain: false, group));
                     break;
             }
@@ -174,7 +175,7 @@ internal sealed class QueuePlay : IPlay
         ];
         foreach ((LeasedMessage message, QueueChecker.Delivery delivery) in taken)
         {
-            // A retry restarts the lease, so count it from the last attempt.
+            // Retrying a dequeue restarts the message's lease, so count the lease from the last attempt.
             _checker.Extended(delivery, sentAt, Certain(_lease));
             _cluster.Tell("client", $"delivery {message.DeliveryCount} of {Body(message)}");
             await process(message, delivery);

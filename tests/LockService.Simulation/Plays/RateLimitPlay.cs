@@ -15,11 +15,15 @@ internal sealed class RateLimitPlay : IPlay
     private static readonly TimeSpan s_calm = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// The time for all waiters to learn of a removal, without faults. Until then they may still use reservations from before it.
+    /// How long it may take, without faults, until all waiters learn that a limit was removed. Until then they may still use the
+    /// reservations that they made before the removal.
     /// </summary>
     private static readonly TimeSpan s_news = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How early a grant may be after faults: the shared clock ignores errors of up to 100 ms per instance.</summary>
+    /// <summary>
+    /// How much earlier than the limit allows a grant may occur after faults. Each instance's estimate of the cluster-wide shared clock may
+    /// be off by up to 100 ms without being corrected.
+    /// </summary>
     private static readonly TimeSpan s_apart = TimeSpan.FromMilliseconds(300);
 
     private readonly Cluster _cluster;
@@ -29,7 +33,9 @@ internal sealed class RateLimitPlay : IPlay
     private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed, long Cost, bool IsVague)> _grants = [];
     private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed)> _removals = [];
 
-    /// <summary>Whether most clients wait, and many disconnect while others are queued behind them.</summary>
+    /// <summary>
+    /// If true, this run simulates heavy contention: most clients wait, and many disconnect while others are queued behind them.
+    /// </summary>
     private readonly bool _isCrowded;
 
     internal RateLimitPlay(Cluster cluster)

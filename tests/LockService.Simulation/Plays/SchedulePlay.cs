@@ -9,8 +9,8 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// The schedule workload. Each schedule fills its own queue while clients re-put and read it. Nothing consumes the messages, so that they
-/// can all be checked at the end.
+/// The schedule workload. Each schedule fills its own queue while a client repeatedly reads the schedule or sets it again unchanged.
+/// Nothing consumes the messages, so that they can all be checked at the end.
 /// </summary>
 internal sealed class SchedulePlay : IPlay
 {

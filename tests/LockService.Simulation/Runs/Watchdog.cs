@@ -6,7 +6,7 @@ namespace LockService.Simulation.Runs;
 /// </summary>
 internal sealed class Watchdog
 {
-    /// <summary>A history normally takes about 0.1 s. The rest is slack for a busy machine.</summary>
+    /// <summary>The real-time limit for one history. A history normally takes about 0.1 s; the rest is slack for a busy machine.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
 
     private readonly object _gate = new();

@@ -14,9 +14,10 @@ internal static class WorkerProcess
         };
         // With one processor, the runtime starts only one thread-pool thread.
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
-        // Nearly all allocations die with their history, so a large generation 0 is cheapest. 64 MiB, in hexadecimal.
+        // Set generation 0 to 64 MiB (the value is hexadecimal). Nearly all objects become garbage when their history ends, so a large
+        // generation 0 makes collection cheap.
         start.Environment["DOTNET_GCgen0size"] = "4000000";
-        // Reduce JIT overhead, which is a large part of a run of a minute or two.
+        // Reduce JIT overhead. A run lasts only a minute or two, so JIT compilation is a large part of it.
         start.Environment["DOTNET_TieredPGO"] = "0";
         start.Environment["DOTNET_TC_CallCountingDelayMs"] = "0";
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0";

@@ -8,12 +8,14 @@ namespace LockService.Simulation.Scenarios;
 
 /// <summary>Runs a test in virtual time, where an hour passes instantly and the machine's speed does not matter.</summary>
 /// <remarks>
-/// Virtual time needs a thread pool with exactly one thread, which xUnit cannot run in. So all scenarios are sent to one shared worker
-/// process, which executes them one at a time.
+/// Virtual time needs a thread pool with exactly one thread, and xUnit cannot run with such a pool. Each test body (a scenario) is
+/// therefore sent to a shared worker process, which executes the scenarios one at a time.
 /// </remarks>
 internal static class Scenario
 {
-    /// <summary>Most scenarios take milliseconds. A scenario that exceeds this is in an endless loop.</summary>
+    /// <summary>
+    /// The real-time limit for one scenario. Most take milliseconds, so a scenario that exceeds it is assumed to be in an endless loop.
+    /// </summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     private static readonly SemaphoreSlim s_turn = new(1);

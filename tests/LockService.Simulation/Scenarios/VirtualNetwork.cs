@@ -11,7 +11,10 @@ namespace LockService.Simulation.Scenarios;
 /// </summary>
 internal sealed class VirtualNetwork(Agenda agenda)
 {
-    /// <summary>The delay after a request's arrival at which its reply is in transit.</summary>
+    /// <summary>
+    /// How long after a request reaches the server <see cref="ResetInMidReply"/> breaks the connection. With the default latencies, the
+    /// reply has then been sent but has not yet arrived.
+    /// </summary>
     private static readonly TimeSpan s_answered = TimeSpan.FromMilliseconds(0.4);
 
     private readonly List<Connection> _connections = [];

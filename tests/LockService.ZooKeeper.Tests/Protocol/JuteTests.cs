@@ -32,7 +32,7 @@ public sealed class JuteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Null_reads_as_empty()
+    public void Null_buffers_strings_and_vectors_are_decoded_as_empty()
     {
         var reader = new JuteReader(TestVectorTests.Hex("ffffffff ffffffff ffffffff"));
 

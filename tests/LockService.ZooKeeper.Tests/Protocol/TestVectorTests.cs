@@ -31,7 +31,7 @@ public sealed class TestVectorTests
     }
 
     [Fact]
-    public void A_connect_response_of_a_server_before_3_4_has_no_read_only_flag()
+    public void Connect_response_without_the_read_only_flag_decodes_as_not_read_only()
     {
         ConnectResponse response = ReadConnectResponse("00000000 00002710 0000000000000007 00000002 abcd");
 

@@ -23,7 +23,7 @@ public sealed class BackoffTests
     }
 
     [Fact]
-    public void Next_server_is_tried_within_a_second_after_one_failure()
+    public void Next_server_is_tried_within_a_second_after_a_disconnect_and_one_failed_attempt()
     {
         var backoff = new Backoff(_clock);
         TimeSpan pause = backoff.After(s_minute, roundEnded: false) + backoff.After(TimeSpan.Zero, roundEnded: false);

@@ -54,7 +54,8 @@ public sealed class PendingRequestTests
 
         await lasting.CancelAsync();
 
-        // No request was claimed for sending, so a leaked registration would have marked its request as abandoned.
+        // Cancelling the token runs any callback that is still registered. No request was sent, so a leaked callback would have marked its
+        // request as abandoned.
         Assert.Equal(0, requests.Count(request => request.IsAbandoned));
     }
 }

@@ -24,7 +24,7 @@ public sealed class ServerListTests
     }
 
     [Fact]
-    public void Replace_takes_effect_with_the_next_address()
+    public void Next_returns_only_the_new_servers_after_Replace()
     {
         ServerList servers = Servers("a:1,b:2", _ => [s_one, s_two]);
         Next(servers);

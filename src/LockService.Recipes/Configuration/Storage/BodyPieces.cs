@@ -35,7 +35,8 @@ internal sealed class BodyPieces
     internal const int MaxWholeBytes = 512 * 1024;
 
     /// <summary>
-    /// The size of a piece. It equals the maximum size of a message, because <see cref="BatchedReads"/> sizes its batches for that.
+    /// The size of a piece in bytes. It equals the maximum size of a queue message, which is the znode size that <see cref="BatchedReads"/>
+    /// assumes when it sizes its batches.
     /// </summary>
     private const int PieceBytes = 256 * 1024;
 
@@ -51,7 +52,10 @@ internal sealed class BodyPieces
     /// <summary>How many bodies the sweep checks concurrently.</summary>
     private const int Chunk = 100;
 
-    /// <summary>Longer than the sum of the write deadlines of all pieces of a body.</summary>
+    /// <summary>
+    /// How long the sweep keeps unclaimed pieces, because their upload may still be running. It exceeds the sum of the write deadlines of
+    /// all pieces of a body.
+    /// </summary>
     private static readonly TimeSpan s_longestWriting = TimeSpan.FromMinutes(10);
 
     private readonly StoreReader _store;
@@ -155,7 +159,7 @@ internal sealed class BodyPieces
         }
     }
 
-    /// <summary>Deletes the pieces that belong to no version (step 3).</summary>
+    /// <summary>Deletes the pieces that belong to no version of a key (step 3 in the class remarks).</summary>
     internal async Task SweepAsync(CancellationToken cancellationToken)
     {
         long now = _clock.GetTimestamp();
@@ -274,7 +278,7 @@ internal sealed class BodyPieces
         return _store.ReadAsync(
             async (client, token) =>
             {
-                // This server may lag behind the one from which the version was read.
+                // Sync first, because this session's server may lag behind the server from which the key's version was read.
                 await client.SyncAsync(path, token);
                 return (await _reads.GetBodiesAsync(client, [path], token))[0]?.Data;
             },

@@ -14,7 +14,8 @@ namespace LockService.Recipes.Configuration.Storage;
 internal sealed class ConfigBodies(StoreReader store, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
 {
     /// <summary>
-    /// The estimated bytes of a cache entry apart from its body. Without it, the cache could hold millions of tiny bodies.
+    /// The estimated bytes of a cache entry apart from its body. If only bodies counted towards the size limit, the cache could hold
+    /// millions of tiny ones.
     /// </summary>
     private const int Overhead = 500;
 

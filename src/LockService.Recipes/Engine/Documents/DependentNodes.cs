@@ -13,7 +13,10 @@ internal abstract class DependentNodes<T>
     /// <summary>Prepares content for a decision by removing the entries that this instance knows to have ended.</summary>
     internal abstract T Refresh(T content);
 
-    /// <summary>Whether the write of this content has a latency bound, so that it asks for a turn after its first conflict.</summary>
+    /// <summary>
+    /// Whether the write of this content is latency-sensitive. If so, the writer asks the other instances to pause (see
+    /// <see cref="TurnTaking"/>) after every conflict, instead of only after several.
+    /// </summary>
     internal abstract bool IsUrgent(T content);
 
     /// <summary>

@@ -48,6 +48,7 @@ internal sealed class DocumentChange<T, TOutcome>(
     /// <summary>Whether the latest decision changed the document.</summary>
     internal bool IsEffective => _applied.IsEffective;
 
+    /// <summary>Decides the change against the given state, and remembers the decision.</summary>
     /// <returns>The document as the next change in the same write sees it.</returns>
     internal DocumentNode<T> ApplyTo(DocumentNode<T> document)
     {
@@ -86,8 +87,8 @@ internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Conten
     internal bool EndsWrite { get; init; }
 
     /// <summary>
-    /// Whether the change is only an intermediate step, such as joining a queue, that a retry must not replay as the result. The
-    /// idempotency record is then created and deleted in one transaction, which only proves that it did not exist.
+    /// Whether the change is only an intermediate step, such as joining a queue, that a retry must not replay as the result. The write then
+    /// creates the idempotency record and deletes it again, so it fails if the record already exists but leaves no record behind.
     /// </summary>
     internal bool IsProvisional { get; init; }
 

@@ -7,7 +7,10 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Engine.Documents;
 
-/// <summary>Defines a kind of document: its directory, its serialization and its lifecycle.</summary>
+/// <summary>
+/// Defines a kind of document: its directory, its serialization and its lifecycle. A document is a znode that holds the state of one
+/// resource, such as a counter, and is updated by read-modify-write with a version check.
+/// </summary>
 /// <typeparam name="T">The content. Null means that the document does not exist.</typeparam>
 /// <typeparam name="TOutcome">The outcome of a change, which is returned to the caller and stored in idempotency records.</typeparam>
 /// <param name="Name">The name of the kind's directory below the root.</param>
@@ -76,7 +79,8 @@ internal sealed record DocumentKind<T, TOutcome>(
         }
         else
         {
-            // Every release rewrites the document, so a rewrite is exempt. Dependents.AddTo declares what is new in it.
+            // Rewriting an existing document is exempt from the quotas, because every release does so and must succeed in a full store.
+            // Dependents.AddTo declares any new client data in the document, which the quotas still check.
             QuotaClass quotaClass = before.Version is null ? QuotaClass.Lease : QuotaClass.Exempt;
             using (write.ChargeTo(Dependents.AccountOf(after) ?? write.Account, quotaClass))
             {

@@ -34,7 +34,10 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
     /// </summary>
     internal int? DirectoryVersion { get; init; }
 
-    /// <summary>Whether a version check alone can validate this state, so that it may be cached.</summary>
+    /// <summary>
+    /// Whether the state may be cached. That requires an existing znode whose version is not -1, so that the version check of the next
+    /// write detects a stale cache.
+    /// </summary>
     internal bool CanBeTrusted => Version is not (null or AnyVersion);
 
     /// <summary>Adds a write of new data (empty for a tombstone), conditional on the version that was read.</summary>
@@ -42,7 +45,8 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
         Version switch
         {
             null => write.Create(path, data, CreateMode.Persistent),
-            // Starting again at 0 needs no tombstone: no instance still knows a version from 4 billion changes ago.
+            // The versions are used up, so delete the znode and, unless the data is empty, re-create it at version 0. This cannot cause the
+            // ABA problem, because no instance still holds a version from 4 billion changes ago.
             LastVersion when data.IsEmpty => write.Delete(path, LastVersion),
             LastVersion => AddRecreationTo(write, data, path),
             { } version => AddConditionTo(write, path).SetData(path, data, version, previousBytes),
@@ -64,7 +68,10 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
             { } version => new(content, version + 1, written.Zxid, written.CommittedAtMs) { DirectoryVersion = DirectoryVersion },
         };
 
-    /// <summary>Restarts the versions at 0. That adds no name, so a full store must not reject it.</summary>
+    /// <summary>
+    /// Adds the deletion and re-creation of the znode, which restarts its version at 0. The operations are exempt from the quotas, because
+    /// they only replace an existing znode.
+    /// </summary>
     private static AtomicWrite AddRecreationTo(AtomicWrite write, ReadOnlyMemory<byte> data, string path)
     {
         using AtomicWrite.ChargeScope charge = write.ChargeAs(QuotaClass.Exempt);

@@ -81,7 +81,7 @@ internal sealed class DocumentParticipant<T, TOutcome>(
             _writer.Turns.OnConflict();
         }
 
-        // Cache the state, so that the writer can use it if this transaction writes nothing.
+        // Cache the state, so that the document's writer need not read it again if this transaction writes nothing.
         Load(kind.Parse(nodes));
         _writer.Cache(_read);
         return Task.CompletedTask;
@@ -107,7 +107,8 @@ internal sealed class DocumentParticipant<T, TOutcome>(
         }
         else
         {
-            // ZooKeeper cannot check that a znode is absent. Creating and deleting it has the same effect.
+            // The document did not exist, and must still not exist at the commit. ZooKeeper cannot check that a znode is absent, so create
+            // the znode, which fails if it exists, and delete it again.
             write.Create(Resource, default, CreateMode.Persistent).Delete(Resource, -1);
         }
     }
@@ -119,7 +120,10 @@ internal sealed class DocumentParticipant<T, TOutcome>(
         OnLateCommit(written);
     }
 
-    /// <summary>A grant to a waiter on this instance triggers no watch event, so this call is the waiter's only notification.</summary>
+    /// <summary>
+    /// Reports the committed change to the kind's <see cref="DependentNodes{T}"/>, even if the request has stopped waiting. If the change
+    /// granted a lease to a waiter on this instance, no watch event fires, so this call is that waiter's only notification.
+    /// </summary>
     internal override void OnLateCommit(CommitResult written)
     {
         if (_isChanged)

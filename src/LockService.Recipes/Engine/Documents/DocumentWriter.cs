@@ -56,7 +56,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
     private CachedDocument? _cached = optimisticCreate is { IsEnabled: true } ? new(default, clock.GetTimestamp()) : null;
 
-    /// <summary>The fairness state of this document, which transactions with exclusive access also use.</summary>
+    /// <summary>
+    /// Decides when this instance pauses so that other instances can write the document. Transactions on the document use it too.
+    /// </summary>
     internal TurnTaking Turns { get; } = kind.Dependents is null ? TurnTaking.Periodic(instances, clock) : TurnTaking.OnRequest(clock);
 
     protected override int CountFitting(Queue<DocumentChange<T, TOutcome>> waiting)
@@ -102,7 +104,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
             if (known is not null && await Turns.YieldAsync())
             {
-                // No sync is needed: the server that delivered the end of the turn has already applied that instance's write.
+                // This writer paused for another instance's turn, so the cached state is probably stale. The read needs no sync: the server
+                // that delivered the end of the turn has already applied that instance's write.
                 known = await ReadAsync(latest: false, deadline);
             }
 
@@ -130,7 +133,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
             catch (QuotaExceededException e)
             {
-                // A write built on cached state may create a document that exists by now. In that case, read it and decide again.
+                // If the write was built on cached state, the quota may have rejected the creation of a document that in fact exists. So
+                // act on the rejection only if the state was read; otherwise the next iteration reads it and decides again.
                 if (known is null)
                 {
                     RejectOrIsolate(applied, e);
@@ -227,6 +231,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         (suspects.Count > 0 ? suspects : applied).ForEach(change => change.IsIsolated = true);
     }
 
+    /// <summary>Fails the changes whose deadline has passed, and removes all completed changes from the batch.</summary>
     /// <returns>Whether any change in the batch is still pending.</returns>
     private bool RemoveCompleted()
     {
@@ -327,8 +332,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
         kind.EnsureParentAsync(client, path, cancellationToken);
 
     /// <summary>
-    /// Reads the document. After a conflict, the server that reported it has the conflicting write, so a sync is optional. It may lack
-    /// later writes, though, so a writer that cannot request a turn syncs anyway to avoid another conflict.
+    /// Reads the document, after a sync if <paramref name="latest"/> is true. After a conflict the sync is optional, because the server
+    /// that reported the conflict has already applied the conflicting write. That server may lack later writes, though, so a writer that
+    /// cannot ask other instances to pause syncs anyway, to avoid another conflict.
     /// </summary>
     private async Task<DocumentNode<T>> ReadAsync(bool latest, Deadline deadline) =>
         kind.Parse(await store.ReadAsync((client, token) => reads.GetDataAsync(client, kind.NodesOf(path), latest, token), deadline));

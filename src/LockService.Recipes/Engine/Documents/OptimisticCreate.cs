@@ -13,7 +13,10 @@ internal sealed class OptimisticCreate(TimeProvider clock)
     internal bool IsEnabled =>
         Volatile.Read(ref _wrongAt) is var wrongAt && (wrongAt == long.MinValue || clock.GetElapsedTime(wrongAt) > s_disabledFor);
 
-    /// <summary>Records a failed write, and whether it failed because the znode already existed.</summary>
+    /// <summary>
+    /// Records a failed write. If <paramref name="wasWrong"/> is true, the write failed because the znode already existed, and guessing is
+    /// disabled for a short time.
+    /// </summary>
     internal void RecordConflict(bool wasWrong)
     {
         if (wasWrong)

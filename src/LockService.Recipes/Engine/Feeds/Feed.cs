@@ -28,7 +28,9 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_longestTimer = TimeSpan.FromSeconds(5);
 
-    /// <summary>Timers round down to whole milliseconds, so a shorter wait would turn the loop into a busy wait.</summary>
+    /// <summary>
+    /// The minimum wait of the loop. Timers round down to whole milliseconds, so a shorter wait would make the loop spin.
+    /// </summary>
     private static readonly TimeSpan s_shortestTimer = TimeSpan.FromMilliseconds(1);
 
     private readonly BackgroundLoop _loop = new();
@@ -95,7 +97,9 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
         await FollowAsync(client, watch, reads, clock);
     }
 
-    /// <summary>Processes watch events until there is a gap (step 2).</summary>
+    /// <summary>
+    /// Processes watch events (step 2 in the class remarks). Returns when events may have been missed or the session ends.
+    /// </summary>
     private async Task FollowAsync(ZooKeeperClient client, PersistentWatch watch, BatchedReads reads, TimeProvider clock)
     {
         IAsyncEnumerator<WatchEvent> reports = watch.GetAsyncEnumerator(_loop.Stopping);

@@ -40,7 +40,10 @@ internal abstract class TransactionParticipant(string resource)
     /// <summary>Pauses before a write from cached state if it is another instance's turn; see <see cref="TurnTaking"/>.</summary>
     internal virtual Task YieldTurnAsync() => Task.CompletedTask;
 
-    /// <summary>Adds the operations that ask other instances to pause, if the resource supports that. Zero ends the pause.</summary>
+    /// <summary>
+    /// Adds the operations that ask other instances to pause their writes, if the resource supports that. A <paramref name="pause"/> of
+    /// zero lets them resume.
+    /// </summary>
     internal virtual void AddTurnNotice(AtomicWrite write, TimeSpan pause) { }
 
     /// <summary>Loads the data of <see cref="Nodes"/>, null for a missing znode, and discards the previous attempt's decision.</summary>

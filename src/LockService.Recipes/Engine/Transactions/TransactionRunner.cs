@@ -23,7 +23,8 @@ namespace LockService.Recipes.Engine.Transactions;
 internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, CommitPipelines pipelines, TimeProvider clock)
 {
     /// <summary>
-    /// The transaction endpoint gives up its exclusive access after three attempts. The third one falls into the requested turn.
+    /// The number of conflicts after which a transaction asks the other instances to pause. <c>TransactionRecipe</c> gives up its exclusive
+    /// access after three attempts, so asking after two lets the third attempt run during the pause.
     /// </summary>
     private const int ConflictsBeforeAsking = 2;
 
@@ -61,7 +62,10 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
         }
     }
 
-    /// <summary>Step 1.</summary>
+    /// <summary>
+    /// Takes this instance's exclusive access to each resource, in the given order (step 1 in the class remarks). Adds each access to
+    /// <paramref name="accesses"/> before waiting for it, so that the caller can dispose it even after a timeout.
+    /// </summary>
     private async Task TakeExclusiveAccessAsync(TransactionParticipant[] participants, List<ExclusiveAccess> accesses, Deadline deadline)
     {
         try
@@ -81,7 +85,10 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
         }
     }
 
-    /// <summary>Steps 2 to 4.</summary>
+    /// <summary>
+    /// Loads the participants, decides and commits, and repeats that after each conflict until the deadline (steps 2 to 4 in the class
+    /// remarks).
+    /// </summary>
     private async Task<CommitResult?> AttemptUntilDoneAsync(
         TransactionParticipant[] participants,
         Func<bool> decide,
@@ -152,6 +159,7 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
         throw StoreUnavailableException.Overtaken();
     }
 
+    /// <summary>Loads all participants from this instance's cache, and pauses if it is another instance's turn to write.</summary>
     /// <returns>False if any participant must be read.</returns>
     private static async Task<bool> TryLoadCachedAsync(TransactionParticipant[] participants, Deadline deadline)
     {
@@ -195,7 +203,8 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
             return;
         }
 
-        // The next read does not cover a resource's children, so the participant that supplied the child's version must refresh it.
+        // If the version conflict was on a child znode, only the participant that owns the child recovers: it must refresh the child's
+        // version, because the next attempt does not read children. Any other failure is passed to all participants in the write.
         TransactionParticipant[] owners =
             failure.Error == ErrorCode.BadVersion
                 ? Array.FindAll(used, participant => failedPath.StartsWith($"{participant.Resource}/", StringComparison.Ordinal))

@@ -7,14 +7,18 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Expiry;
 
-/// <summary>Ends the leases, lock delays and placeholders whose TTL the <see cref="LeaseObserver"/> has seen elapse.</summary>
+/// <summary>
+/// Ends a lease or lock delay once the <see cref="LeaseObserver"/> has seen its TTL elapse. If the expired znode is the placeholder of a
+/// queue that has waiters but no holder, repairs that queue instead.
+/// </summary>
 internal sealed class LeaseExpiry(LeaseStore leaseStore, LeaseTerminator terminator, CommitPipelines pipelines, CoordinationOptions options)
     : IExpiryHandler
 {
     public TimeSpan? ReadTtl(NodeData node) => LeaseRecord.Parse(node.Data) is { TtlMs: > 0 } record ? record.Lease : null;
 
     /// <summary>
-    /// The deletion is conditional on the version that expired, so it does nothing if a renewal or release commits first.
+    /// Ends the expired lease. The deletion is conditional on the version that expired, so it does nothing if a renewal or release commits
+    /// first.
     /// </summary>
     public async Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
     {

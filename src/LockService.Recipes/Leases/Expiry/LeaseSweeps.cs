@@ -9,7 +9,10 @@ using LockService.Recipes.Store.Sweeping;
 
 namespace LockService.Recipes.Leases.Expiry;
 
-/// <summary>The sweeps of all kinds of leases. <see cref="LeaseTimes"/> comes last, because it needs all leases to be tracked.</summary>
+/// <summary>
+/// Registers the periodic sweep of each kind of lease. The sweep of <see cref="LeaseTimes"/> comes last, because it saves the times of
+/// tracked leases, and the earlier sweeps start tracking them.
+/// </summary>
 internal sealed class LeaseSweeps(
     LeaseStore leaseStore,
     LeaseReader leaseReader,

@@ -27,7 +27,8 @@ internal sealed class LeaseTimes(
 )
 {
     /// <summary>
-    /// Only the longest leases are saved. With the longest names, 1,000 entries take 700 KB of ZooKeeper's limit of 1 MiB.
+    /// The maximum number of saved entries; those with the most time remaining are kept. With the longest names, 1,000 entries take 700 KB
+    /// of ZooKeeper's limit of 1 MiB.
     /// </summary>
     private const int MaxEntries = 1_000;
 
@@ -40,7 +41,8 @@ internal sealed class LeaseTimes(
     private long _outage = sessions.OutageEndedAt;
 
     /// <summary>
-    /// Adopts the saved times and saves the current ones. Live holders renew after a third of the TTL, so younger versions are omitted.
+    /// Applies the saved remaining times to the tracked leases, and then saves the current times. A lease that was renewed within the last
+    /// third of its TTL is not saved, because live holders renew at that interval.
     /// </summary>
     internal Task SweepAsync(CancellationToken cancellationToken) => SweepAsync(1.0 / 3, cancellationToken);
 
@@ -66,7 +68,8 @@ internal sealed class LeaseTimes(
         )[0];
         foreach (SavedLeaseTime noted in SavedLeaseTime.Parse(written))
         {
-            // Holders could not renew during an outage, so they get their full TTL again.
+            // If there was an outage since the last sweep, ignore the saved times of leases: their holders could not renew, so they get
+            // their full TTL again. Lock delays are never renewed, so their saved times still apply.
             if (outage == _outage || Holder.IsDelayNode(LeaseResource.NameOf(noted.Path)))
             {
                 observer.Shorten(noted);

@@ -13,11 +13,12 @@ namespace LockService.Recipes.Leases.Holding;
 internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions options, TimeProvider clock)
 {
     /// <summary>
-    /// Limits the leases in flight across all requests to about five transactions, which bounds the delay for other writes.
+    /// The maximum number of leases that are being renewed or released at once, across all batch requests. They fill about five
+    /// transactions, which bounds how long other writes wait behind them.
     /// </summary>
     private const int MaxUnderWay = 1_000;
 
-    /// <summary>Keeps a read's response small even if every lease has the maximum metadata.</summary>
+    /// <summary>The number of leases per read. It keeps the response small even if every lease has the maximum metadata.</summary>
     private const int ReadAtOnce = 200;
 
     private readonly Channel<bool> _underWay = Channel.CreateBounded<bool>(MaxUnderWay);

@@ -29,7 +29,10 @@ internal sealed class Renewal(
     IdempotencyRecord? record
 )
 {
-    /// <summary>With less hold time left than this, the lease could expire before the response arrives.</summary>
+    /// <summary>
+    /// A renewal is rejected if less than this remains of the maximum hold time, because the lease could expire before the response
+    /// arrives.
+    /// </summary>
     private static readonly TimeSpan s_least = TimeSpan.FromMilliseconds(100);
 
     private readonly string _path = lease.Path;
@@ -110,9 +113,9 @@ internal sealed class Renewal(
 
     /// <summary>Computes the renewed record, limited by the maximum hold time.</summary>
     /// <remarks>
-    /// The lease's age is measured without comparing clocks. Each renewal stores the age that its instance knows, and each instance counts
-    /// on from the age that it first read. So an instance can underestimate the age by the time since the last renewal, which is less than
-    /// one TTL.
+    /// The lease's age is measured without comparing clocks. Each renewal stores the age that its instance knows, and each instance adds
+    /// the time on its own clock to the age that it first read. So an instance can underestimate the age by the time since the last
+    /// renewal, which is less than one TTL.
     /// </remarks>
     /// <returns>The record to write and the TTL for the response; null if the lease cannot be renewed.</returns>
     internal (LeaseRecord Record, TimeSpan Told)? Prolong(LeaseRecord before, int version)
@@ -126,13 +129,15 @@ internal sealed class Renewal(
         bool limited = before.MaxHoldMs > 0;
         TimeSpan age = limited ? Longer(before.Age, observer.Age(_path) ?? TimeSpan.Zero) : TimeSpan.Zero;
         TimeSpan left = limited ? TimeSpan.FromMilliseconds(before.MaxHoldMs) - age : wanted;
-        // Expiry tracking compares versions to find the latest. After an overflow to negative numbers, the lease would never expire.
+        // Reject the renewal at the maximum hold time, and before the znode's version overflows. Expiry tracking takes the highest version
+        // to be the latest, so a lease with a negative version would never expire.
         if ((limited && left < s_least) || version == int.MaxValue)
         {
             return null;
         }
 
-        // Another instance may have underestimated the age and promised more time. That promise must be kept.
+        // Another instance may have underestimated the lease's age and told the client that the lease lasts beyond its maximum hold time.
+        // The client relies on that, so the limit must not cut the current remaining time short.
         TimeSpan promised =
             limited && observer.Known(_path) is (var known, _) && known == version
                 ? observer.Remaining(_path) ?? before.Lease

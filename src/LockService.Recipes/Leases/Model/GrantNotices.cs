@@ -2,10 +2,13 @@ using System.Globalization;
 
 namespace LockService.Recipes.Leases.Model;
 
-/// <summary>The directory in which instances notify each other of grants, overdue leases and requests for a turn.</summary>
+/// <summary>
+/// The directory in which instances notify each other by creating and at once deleting a znode. A notice reports a grant, reports an
+/// overdue lease, or requests a turn: it asks the other instances to pause their writes to a contended resource.
+/// </summary>
 internal static class GrantNotices
 {
-    /// <summary>Separates the parts of a <see cref="TurnNotice"/>. Lease names never contain it.</summary>
+    /// <summary>Separates the parts of a <see cref="TurnNotice"/>. The names of lease znodes never contain it.</summary>
     internal const char Separator = '?';
 
     internal static string FolderOf(string root) => $"{root}/granted";

@@ -30,11 +30,11 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode)
     public long MinHoldMs { get; init; }
 
     /// <summary>
-    /// The time of the grant on the shared clock; 0 without a minimum hold, or if the granting instance was not synchronized.
+    /// The time of the grant on the shared clock; 0 without a minimum hold, or if the granting instance did not know the shared time.
     /// </summary>
     public long HeldFrom { get; init; }
 
-    /// <summary>The account that pays for the rest of the minimum hold after a release; null without a minimum hold.</summary>
+    /// <summary>The quota account that is charged for the delay znode that follows an early release; null without a minimum hold.</summary>
     public string? Account { get; init; }
 
     /// <summary>The waiter to which the pending write grants this lease; null for an existing holder.</summary>

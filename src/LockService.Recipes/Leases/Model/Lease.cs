@@ -41,7 +41,7 @@ internal sealed record Lease(LeaseResource Resource, string Node)
             PoolMembers = record.PoolMembers,
         };
 
-    /// <summary>Draws a znode name. Names are never reused, which protects against the ABA problem.</summary>
+    /// <summary>Generates a random name for a lease's znode. Names are never reused, which protects against the ABA problem.</summary>
     internal static string NewNode(LeaseKind kind) => kind.Code + RandomSource.Text(RandomCharacters);
 
     /// <summary>Distinguishes lease znodes from the other children of a resource, such as lock delays and notices.</summary>
@@ -49,8 +49,8 @@ internal sealed record Lease(LeaseResource Resource, string Node)
         name.Length == RandomCharacters + 1 && LeaseKind.Of(name[0]) is not null && !name.ContainsAnyExcept(s_characters);
 
     /// <summary>
-    /// Returns <c>node.name</c>, or <c>node~base64url(name)</c> if the name has other characters than letters, digits and <c>-_.:@~</c>. Clients can
-    /// therefore paste any lease id into a URL or a JSON string without escaping it.
+    /// Returns <c>node.name</c>, or <c>node~base64url(name)</c> if the name has other characters than letters, digits and <c>-_.:@~</c>.
+    /// Clients can therefore paste any lease id into a URL or a JSON string without escaping it.
     /// </summary>
     internal static string IdOf(string node, string resource) =>
         resource.AsSpan().ContainsAnyExcept(s_urlSafe)

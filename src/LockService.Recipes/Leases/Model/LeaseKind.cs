@@ -22,7 +22,7 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
 
     internal static readonly LeaseKind Once = new("once", "once", 'o');
 
-    /// <summary>One kind for each folder, so without <see cref="MultiLock"/>.</summary>
+    /// <summary>All kinds except <see cref="MultiLock"/>, which shares its folder with <see cref="Lock"/>.</summary>
     internal static readonly IReadOnlyList<LeaseKind> All = [Lock, Election, Semaphore, Group, Once];
 
     /// <summary>The kinds whose znodes contain a <see cref="LeaseQueue"/>.</summary>

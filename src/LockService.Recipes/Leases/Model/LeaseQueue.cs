@@ -22,16 +22,18 @@ namespace LockService.Recipes.Leases.Model;
 /// </remarks>
 internal sealed record LeaseQueue
 {
-    /// <summary>The most waiters of one resource. Every change rewrites all of them, so further requests are rejected.</summary>
+    /// <summary>
+    /// The maximum number of waiters of one resource. Further requests are rejected, because every change rewrites the whole queue.
+    /// </summary>
     internal const int MaxWaiters = 1_000;
 
     /// <summary>The limit on the total size of the waiters, including their metadata.</summary>
     internal const int MaxBytes = 256 * 1024;
 
-    /// <summary>The most holders of one resource. Every change rewrites all of them.</summary>
+    /// <summary>The maximum number of holders of one resource. It is limited because every change rewrites the whole list.</summary>
     internal const int MaxHolders = 5_000;
 
-    /// <summary>The most grants in one transaction. Another write follows if more waiters are eligible.</summary>
+    /// <summary>The maximum number of grants in one transaction. Another write follows if more waiters are eligible.</summary>
     internal const int MaxGrants = 50;
 
     internal static readonly LeaseQueue Empty = new();
@@ -50,10 +52,16 @@ internal sealed record LeaseQueue
     /// <summary>The current value of an election's leader, as JSON. If null, the value in the leader's lease applies.</summary>
     public string? Value { get; init; }
 
-    /// <summary>The name of the placeholder child, which exists while the queue has no holder.</summary>
+    /// <summary>
+    /// The name of the placeholder child znode, which exists while the queue has no holder. Writes check it in place of a lease's znode to
+    /// detect that the queue's znode was deleted and re-created.
+    /// </summary>
     public string? Keeper { get; init; }
 
-    /// <summary>The account that pays for this znode: the semaphore's creator, or else the latest waiter or holder.</summary>
+    /// <summary>
+    /// The quota account that is charged for this znode: the account that set the semaphore's limit, or else that of the latest waiter or
+    /// holder.
+    /// </summary>
     public string? Account { get; init; }
 
     /// <summary>The leases that the pending write ends.</summary>
@@ -90,7 +98,10 @@ internal sealed record LeaseQueue
     /// <param name="queue">The semaphore's queue.</param>
     /// <param name="permits">The requested permits.</param>
     /// <param name="wanted">The limit that the request expects, or null.</param>
-    /// <returns>False if the semaphore cannot satisfy the request even when it is free.</returns>
+    /// <returns>
+    /// False if the semaphore does not exist and the request names no limit, if its limit differs from <paramref name="wanted"/>, or if the
+    /// request asks for more permits than the limit.
+    /// </returns>
     internal static bool TryPrepare(ref LeaseQueue queue, int permits, int? wanted)
     {
         if (queue.Limit is null && wanted is { } first)
@@ -102,8 +113,8 @@ internal sealed record LeaseQueue
     }
 
     /// <summary>
-    /// Whether a retry may join a full queue, up to 125 % of its capacity. A retry can arrive before the disconnect of the original is
-    /// noticed, and must be in the queue to inherit its position (<see cref="Pause"/>).
+    /// Whether a retry may join a full queue, up to 125 % of its capacity. A retry can arrive before the original request is known to be
+    /// disconnected, and must already be in the queue to inherit the original's position (<see cref="Pause"/>).
     /// </summary>
     internal bool HasRoomForRetry(Waiter newcomer) =>
         newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
@@ -130,8 +141,8 @@ internal sealed record LeaseQueue
     }
 
     /// <summary>
-    /// Grants leases to all waiters whose turn has come. A waiter that must take its lease itself is only marked as called. Returns the
-    /// same object if nothing changes.
+    /// Grants leases to all waiters whose turn has come. A multi-lock request, a conversion or a named successor is not granted here. It is
+    /// marked with <see cref="Waiter.IsCalled"/>, and its own instance then takes the lease. Returns the same object if nothing changes.
     /// </summary>
     internal LeaseQueue Advance()
     {
@@ -184,8 +195,8 @@ internal sealed record LeaseQueue
 
             if (isNext)
             {
-                // A called waiter blocks later waiters like a holder, so add it temporarily. Grant stays null: it has no lease yet, and its
-                // duplicate must remain in all queues.
+                // A called waiter blocks later waiters like a holder, so add it to the holders temporarily. Grant stays null because it has
+                // no lease yet. Otherwise a retry with the same idempotency key would be dropped from this queue, but not from the others.
                 holders.Add(Holder.Of(waiter, members: null) with { Grant = null });
                 called++;
             }
@@ -221,10 +232,12 @@ internal sealed record LeaseQueue
             };
     }
 
-    /// <summary>Whether the request is called or already holds its lease.</summary>
+    /// <summary>
+    /// Whether the request already holds its lease, or its turn has come so that it may take the lease (<see cref="Waiter.IsCalled"/>).
+    /// </summary>
     internal bool IsReadyFor(string node) => HolderOf(node) is not null || Waiters.Any(one => one.Node == node && one.IsCalled);
 
-    /// <summary>Grants the lease to a called waiter, and drops the duplicates of its request.</summary>
+    /// <summary>Grants the lease to a waiter whose turn has come, and drops the other waiters that have the same idempotency key.</summary>
     internal LeaseQueue Take(string node) =>
         IndexOf(one => one.Node == node) is var place and >= 0
             ? (
@@ -237,7 +250,10 @@ internal sealed record LeaseQueue
             ).Drop(Waiters[place].HasSameKeyAs)
             : this;
 
-    /// <summary>Changes the mode of the lease that a called waiter converts. After a downgrade, waiting readers are granted too.</summary>
+    /// <summary>
+    /// Completes a conversion whose turn has come, by changing the mode of its lease and removing its waiter. After a downgrade, waiting
+    /// readers are granted too.
+    /// </summary>
     internal LeaseQueue Convert(string node, Rewrite? rewrite = null) =>
         IndexOf(one => one.Node == node) is var place and >= 0 && Waiters[place] is var waiter
             ? (
@@ -297,8 +313,8 @@ internal sealed record LeaseQueue
     }
 
     /// <summary>
-    /// Names an election's successor, which goes ahead of all other waiters. It must take the lease itself, because its host may have
-    /// vanished.
+    /// Names an election's successor, which goes ahead of all other waiters. The successor's own instance must then take the lease, so that
+    /// it is not granted to a candidate whose host has vanished.
     /// </summary>
     /// <param name="preferences">Selects the successor. The first predicate that matches an active waiter wins.</param>
     internal LeaseQueue Name(params ReadOnlySpan<Func<Waiter, bool>> preferences)

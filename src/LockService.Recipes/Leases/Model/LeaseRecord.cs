@@ -14,7 +14,9 @@ internal sealed record LeaseRecord
     /// <summary>The authenticated principal; null without authentication.</summary>
     public string? Principal { get; init; }
 
-    /// <summary>The <see cref="StoreAccount.CurrentId"/> that pays for the lease and for the lock delay after it, or null.</summary>
+    /// <summary>
+    /// The <see cref="StoreAccount.CurrentId"/> whose quota is charged for the lease and for the lock delay after it, or null.
+    /// </summary>
     public string? Account { get; init; }
 
     /// <summary>
@@ -43,8 +45,8 @@ internal sealed record LeaseRecord
     public long MinHoldMs { get; init; }
 
     /// <summary>
-    /// For a lease that was released before its minimum hold was over: when that hold ends, in milliseconds on the shared clock. 0 for
-    /// other leases, and if the shared time was unknown.
+    /// For the delay that follows a release before the minimum hold time: when the minimum hold ends, in milliseconds on the shared clock.
+    /// 0 for other records, and if the shared time was unknown.
     /// </summary>
     public long OpensAt { get; init; }
 

@@ -43,8 +43,10 @@ internal static class PriorityOrder
         return order;
     }
 
-    /// <summary>Returns the number of overtakings after one more waiter is served.</summary>
-    /// <param name="overtakings">The number before.</param>
+    /// <summary>
+    /// Returns how many times in a row the oldest waiter has been overtaken, once <paramref name="next"/> has been served.
+    /// </summary>
+    /// <param name="overtakings">The count before that waiter is served.</param>
     /// <param name="next">The waiter that is served.</param>
     /// <param name="longest">The oldest waiter that is not paused, or null.</param>
     internal static int After(int overtakings, Waiter next, Waiter? longest) =>
@@ -53,7 +55,8 @@ internal static class PriorityOrder
         : overtakings;
 
     /// <summary>
-    /// A named successor ranks highest, then a conversion, which would otherwise wait behind waiters that its own lease blocks.
+    /// Returns a waiter's sort rank. A successor named by a resigning leader ranks highest. A conversion comes next, because it would
+    /// otherwise wait behind waiters that its own lease blocks. Other waiters rank by priority.
     /// </summary>
     private static int RankOf(Waiter waiter) =>
         waiter.IsNamed ? int.MaxValue

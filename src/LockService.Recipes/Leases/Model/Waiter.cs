@@ -21,7 +21,10 @@ internal sealed record Waiter
     /// <summary>0 to 9, highest first. Multi-lock requests always have 0, which keeps them in the same order in every queue.</summary>
     public int Priority { get; init; }
 
-    /// <summary>True for a multi-lock request or a conversion. Other instances cannot grant these, so they only call the waiter.</summary>
+    /// <summary>
+    /// True for a multi-lock request or a conversion. Only the waiter's own instance can grant these, so other instances just set
+    /// <see cref="IsCalled"/>.
+    /// </summary>
     public bool IsJoint { get; init; }
 
     /// <summary>
@@ -47,8 +50,9 @@ internal sealed record Waiter
     internal bool HasSameKeyAs(Waiter other) => Key is not null && Key.Name == other.Key?.Name;
 
     /// <summary>
-    /// Whether this waiter may inherit another's position. A multi-lock request must also be identical: with other locks it would inherit
-    /// only some positions, and the inconsistent order could deadlock.
+    /// Whether this waiter is a retry of the other waiter and may inherit its queue position. That requires the same idempotency key. A
+    /// multi-lock request must also be identical: with a different set of locks it would inherit positions in only some queues, and the
+    /// inconsistent order could deadlock.
     /// </summary>
     internal bool MayReplace(Waiter other) => HasSameKeyAs(other) && (!IsJoint || Key!.Fingerprint == other.Key!.Fingerprint);
 

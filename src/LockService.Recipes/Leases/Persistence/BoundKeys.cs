@@ -12,8 +12,8 @@ namespace LockService.Recipes.Leases.Persistence;
 /// What must be deleted together with a lease: the configuration keys that are bound to it, and its contenders for bridged locks.
 /// </summary>
 /// <remarks>
-/// Each is named by a child of the lease's znode. ZooKeeper does not delete a znode that has children, so no code path can end the lease
-/// and forget them, and a lease without children needs no extra read.
+/// Each key or contender is referenced by a child of the lease's znode, called its binding. ZooKeeper does not delete a znode that has
+/// children, so no code path can end the lease and forget them, and a lease without children needs no extra read.
 /// </remarks>
 internal sealed class BoundKeys(List<BoundKey> keys, BoundContender[] contenders, ConfigBodies bodies)
 {

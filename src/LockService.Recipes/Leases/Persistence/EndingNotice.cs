@@ -4,8 +4,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>
-/// Reports to the instances watching a resource why a lease has ended, which a deletion event alone cannot. The transaction that deletes the
-/// lease first creates and deletes a znode whose name contains the reason. Nothing is stored, but watchers see the name.
+/// Reports to the instances watching a resource why a lease has ended, which a deletion event alone cannot. The transaction that deletes
+/// the lease first creates and deletes a znode whose name contains the reason. Nothing is stored, but watchers see the name.
 /// </summary>
 internal static class EndingNotice
 {

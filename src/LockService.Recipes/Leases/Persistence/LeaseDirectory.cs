@@ -111,12 +111,14 @@ internal sealed class LeaseDirectory
     internal LeaseQueue Parse(NodeData? node) =>
         _nodes.ApplyZxid(node is null ? null : LeaseQueue.Parse(node.Data), node?.Stat.ModifiedZxid ?? 0) ?? LeaseQueue.Empty;
 
-    /// <summary>Records what must be deleted with a lease that is about to end; null if nothing is bound to it.</summary>
+    /// <summary>
+    /// Records the keys and contenders to delete with a lease that is about to end. Pass null if nothing is bound to the lease.
+    /// </summary>
     internal void SetBoundKeys(string lease, BoundKeys? bound) => _nodes.SetBoundKeys(lease, bound);
 
     /// <summary>
-    /// Returns the current queue. If the waiter still refers to an earlier session of this instance, also updates it to
-    /// <paramref name="place"/>, so that other instances do not consider it dead.
+    /// Returns the current queue. If the waiter still refers to an earlier session of this instance, also points the waiter to
+    /// <paramref name="place"/>, the current session's ephemeral znode, so that other instances do not consider the waiter dead.
     /// </summary>
     internal async Task<LeaseQueue> ReadAndRebindWaiterAsync(
         string name,
@@ -164,8 +166,8 @@ internal sealed class LeaseDirectory
                         return new(false, present.Content, false);
                     }
 
-                    // Clearing IsCalled makes Advance call the waiter again, which repeats its notification. Clearing IsNamed keeps an
-                    // unresponsive successor from blocking the election.
+                    // If IsCalled is cleared, Advance sets it again, which notifies the waiter again that its turn has come. Clearing
+                    // IsNamed keeps an unresponsive successor from blocking the election.
                     bool isStuck = queue.Holders.Length == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
                     LeaseQueue next = (
                         isStuck

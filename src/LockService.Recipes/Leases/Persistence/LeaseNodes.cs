@@ -51,7 +51,10 @@ internal sealed class LeaseNodes(
     /// <summary>The TTL of the placeholder of a queue that has waiters but no holder.</summary>
     private static readonly TimeSpan s_keeperTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>Bounds each dictionary. Forgetting an entry only costs another failed write.</summary>
+    /// <summary>
+    /// The maximum number of entries in each of the two dictionaries below. A full dictionary is cleared, which is safe: a lost entry only
+    /// costs one more failed write.
+    /// </summary>
     private const int MaxNotes = 10_000;
 
     /// <summary>
@@ -62,7 +65,9 @@ internal sealed class LeaseNodes(
     /// <summary>What is bound to the leases that are about to end, by lease path.</summary>
     private readonly ConcurrentDictionary<string, BoundKeys> _bound = new();
 
-    /// <summary>Records what must be deleted with a lease that is about to end; null if nothing is bound to it.</summary>
+    /// <summary>
+    /// Records the keys and contenders to delete with a lease that is about to end. Pass null if nothing is bound to the lease.
+    /// </summary>
     internal void SetBoundKeys(string lease, BoundKeys? bound)
     {
         if (bound is null)
@@ -169,7 +174,10 @@ internal sealed class LeaseNodes(
 
     internal override string? AccountOf(LeaseQueue? content) => content?.Account;
 
-    /// <summary>A waiter must get an expired lock promptly, and every lost race delays that by a read and a write.</summary>
+    /// <summary>
+    /// A write that expires a lease is urgent: after its first version conflict, it asks the other instances to pause their writes. The
+    /// next waiter must get the lock promptly, and every conflict delays that by a read and a write.
+    /// </summary>
     internal override bool IsUrgent(LeaseQueue? content) => content?.Endings.Any(ending => ending.Reason == LockEventType.Expired) == true;
 
     internal override LeaseQueue? ApplyZxid(LeaseQueue? content, long zxid) =>
@@ -439,7 +447,10 @@ internal sealed class LeaseNodes(
     private static IEnumerable<Waiter> Arrivals(LeaseQueue before, LeaseQueue after) =>
         after.Waiters.Length == 0 ? [] : after.Waiters.ExceptBy(before.Waiters.Select(one => one.Node), one => one.Node);
 
-    /// <summary>False for a request that the quotas have already admitted: a waiter, the retry of a waiter, or a conversion.</summary>
+    /// <summary>
+    /// Whether the request must be checked against the quotas. False for an existing waiter, the retry of a waiter and a conversion, which
+    /// the quotas have already admitted.
+    /// </summary>
     private static bool IsNewRequest(Waiter request, LeaseQueue before) =>
         request.Converts is null && !Array.Exists(before.Waiters, waiter => waiter.Node == request.Node || waiter.HasSameKeyAs(request));
 
@@ -452,7 +463,7 @@ internal sealed class LeaseNodes(
             unit.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), limit.Bytes, previousBytes);
         }
 
-        // A new leader's first value was admitted with its campaign.
+        // Charge only a proclaimed value. A new leader's first value was already charged with its campaign request.
         if (after.Value is { } value && !ReferenceEquals(value, before.Value) && !Array.Exists(after.Holders, one => one.Grant is not null))
         {
             unit.DeclareEmbedded(new QuotaCharge(unit.Account, QuotaClass.Lease), value.Length, before.Value?.Length ?? 0);
@@ -512,7 +523,8 @@ internal sealed class LeaseNodes(
     }
 
     /// <summary>
-    /// Notifies the instance of a remote waiter. A grant also checks that this instance is alive, so that no lease goes to a dead one.
+    /// Adds a notice for the instance that serves a remote waiter. If the waiter is granted its lease or its turn has come, the write also
+    /// checks that the waiter's instance is still alive, so that no lease goes to a dead instance.
     /// </summary>
     private void AddNotice(AtomicWrite unit, Waiter waiter, bool isGranted)
     {
@@ -525,7 +537,9 @@ internal sealed class LeaseNodes(
         unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
-    /// <summary>The waiters that this write calls or drops, and that must therefore be notified.</summary>
+    /// <summary>
+    /// The waiters that must be notified of this write, because it drops them or newly sets their <see cref="Waiter.IsCalled"/>.
+    /// </summary>
     private Waiter[] CalledBy(LeaseQueue before, LeaseQueue after) =>
         before.Waiters.Length == 0 && !after.Waiters.Any(one => one.IsCalled) ? [] : CompareWaiters(before, after);
 
@@ -545,10 +559,13 @@ internal sealed class LeaseNodes(
     }
 }
 
-/// <summary>The placeholder child of a queue that has no holder. It takes the role of a lease's znode in the ABA check.</summary>
+/// <summary>
+/// The placeholder child of a queue that has no holder. Every write to a queue checks a uniquely named child to detect that the queue's
+/// znode was deleted and re-created (the ABA problem). That child is normally a lease's znode; without a holder it is the placeholder.
+/// </summary>
 /// <remarks>
 /// If the queue has waiters, the placeholder has a short TTL. Its expiry makes an instance examine the queue, which would otherwise be
-/// stuck if the instance of a called waiter died.
+/// stuck if a waiter's turn had come and its instance died before taking the lease.
 /// </remarks>
 internal static class Placeholder
 {

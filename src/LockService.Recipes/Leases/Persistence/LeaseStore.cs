@@ -72,7 +72,9 @@ internal sealed class LeaseStore
     /// </param>
     /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="record">The idempotency record to create if a queue changes, or null.</param>
-    /// <param name="mayBeDelayed">Whether the write may wait up to 50 ms to be batched with a release instead of conflicting with it.</param>
+    /// <param name="mayBeDelayed">
+    /// Whether the write may wait up to 50 ms to be batched with a release instead of conflicting with it.
+    /// </param>
     /// <exception cref="StoreUnavailableException">The change was not applied.</exception>
     /// <exception cref="EffectUnknownException">The change may have been applied.</exception>
     internal Task ChangeAsync(
@@ -124,7 +126,10 @@ internal sealed class LeaseStore
     /// <param name="decide">Maps the current queue to the next one, or to null for no change.</param>
     /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="record">The idempotency record to create if the queue changes, or null.</param>
-    /// <param name="endsWrite">Keeps later changes out of the same write, for callers that return the zxid as a version.</param>
+    /// <param name="endsWrite">
+    /// If true, later changes are not batched into the same write. Callers that return the zxid as a version need this, so that the zxid
+    /// identifies their change.
+    /// </param>
     internal Task<DocumentResult<bool>> ChangeOneAsync(
         LeaseResource resource,
         Func<LeaseQueue, LeaseQueue?> decide,

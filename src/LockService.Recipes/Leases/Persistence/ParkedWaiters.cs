@@ -12,7 +12,8 @@ namespace LockService.Recipes.Leases.Persistence;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>The instance that shuts down pauses its waiters and detaches them from its session. They block no other waiter.</item>
+/// <item>The instance that shuts down pauses its waiters and detaches them from its session. These parked waiters block no other
+/// waiter.</item>
 /// <item>Another instance finds them when it checks for dead waiters, and removes them after <see cref="RetryWindow"/>.</item>
 /// </list>
 /// </remarks>

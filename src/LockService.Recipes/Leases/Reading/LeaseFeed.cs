@@ -95,7 +95,8 @@ internal sealed class LeaseFeed<TEvent>(
     /// <summary>Publishes the expiring-soon events that are due, and returns the time until the next one.</summary>
     protected override TimeSpan? EmitDueEvents()
     {
-        // Subscribers wait for the end of these leases. This method runs at least every 5 s.
+        // Subscribers are waiting for these leases to end, so keep their expiry ahead of the backlog. The priority lapses unless it is
+        // refreshed, and this method runs at least every 5 s.
         if (_nextPrioritization.HasPassed(clock))
         {
             _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
@@ -143,7 +144,7 @@ internal sealed class LeaseFeed<TEvent>(
         }
     }
 
-    /// <summary>A group's znode does not contain a queue.</summary>
+    /// <summary>Parses the queue in the resource's znode. Returns the empty queue for a group, whose znode contains none.</summary>
     private LeaseQueue QueueIn(NodeData? node) =>
         resource.Kind == LeaseKind.Group ? LeaseQueue.Empty : leaseStore.Of(resource.Kind).Parse(node);
 

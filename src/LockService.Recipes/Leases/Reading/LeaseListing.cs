@@ -8,10 +8,15 @@ namespace LockService.Recipes.Leases.Reading;
 /// <summary>Lists resources with their holders. It reads the queues of a page, and then all their leases in one batch.</summary>
 internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReader, LeaseKind kind, bool withWaiters = false)
 {
-    /// <summary>Bounds the pages that are scanned to fill one response, since resources that only have waiters are not listed.</summary>
+    /// <summary>
+    /// The maximum number of pages that are scanned for one response. More than one may be needed, because resources that have only waiters
+    /// are skipped.
+    /// </summary>
     private const int MaxPages = 20;
 
-    /// <summary>Lists held resources, blocked locks and configured semaphores, ordered by name.</summary>
+    /// <summary>
+    /// Lists held resources, locks in their lock delay or minimum hold, and semaphores that have a limit, ordered by name.
+    /// </summary>
     internal async Task<Page<LockState>> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var held = new List<LockState>();
@@ -40,7 +45,10 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
         return new Page<LockState>(held, next) { Unreadable = unreadable };
     }
 
-    /// <summary>A lock in its lock delay or minimum hold has no holder, but it cannot be acquired and counts against the quotas.</summary>
+    /// <summary>
+    /// Whether a resource appears in the list. A lock in its lock delay or minimum hold is listed although it has no holder, because it
+    /// cannot be acquired and counts against the quotas.
+    /// </summary>
     private bool IsListed(LeaseQueue? queue) =>
         queue is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] }
         || (kind == LeaseKind.Lock && queue is { Holders.Length: > 0 });

@@ -194,7 +194,10 @@ internal sealed class LeaseReader(
         }
     }
 
-    /// <summary>A conversion issues a new token without re-creating the lease's znode, so only the queue has that token.</summary>
+    /// <summary>
+    /// Reads a converted lease's fencing token from the queue. A conversion issues a new token without re-creating the lease's znode, so
+    /// only the queue has that token.
+    /// </summary>
     private async Task<long?> TokenAsync(Lease lease) =>
         (await leaseStore.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None)).HolderOf(lease.Node)?.Token;
 
@@ -271,7 +274,9 @@ internal sealed class LeaseReader(
         }
     }
 
-    /// <summary>The record is null if the lease has ended since the queue was read.</summary>
+    /// <summary>
+    /// Builds the public description of a holder. <paramref name="record"/> is null if the lease has ended since the queue was read.
+    /// </summary>
     private LockHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
         new(
             holder.Owner,

@@ -11,7 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Recipes.Leases.Termination;
 
 /// <summary>
-/// Revokes all leases on a resource and ends its lock delay. Waiters keep their positions, and the next ones are granted leases.
+/// Revokes all leases on a resource and ends any lock delay that is already running. A revoked lease that has a lock delay starts that
+/// delay. Waiters keep their positions, and are granted leases once the resource is available.
 /// </summary>
 /// <remarks>
 /// Only the holders found by the initial read are revoked, so a client that acquires the resource during the request is spared. A
@@ -29,16 +30,20 @@ internal sealed partial class ForceRelease(
     IdempotencyRecord? record
 )
 {
-    /// <summary>The leases that one transaction revokes. This keeps it well below ZooKeeper's request limit of 1 MiB.</summary>
+    /// <summary>
+    /// The maximum number of leases that one transaction revokes. This keeps the transaction well below ZooKeeper's request limit of 1 MiB.
+    /// </summary>
     internal const int MaxAtOnce = 100;
 
-    /// <summary>The owners that one log entry lists.</summary>
+    /// <summary>The maximum number of owners that one log entry lists.</summary>
     private const int MaxNamed = 20;
 
     /// <summary>The holders that <see cref="ReadLeasesAsync"/> found.</summary>
     private Victim[] _found = [];
 
-    /// <summary>Ends the leases in transactions of their own.</summary>
+    /// <summary>
+    /// Reads the current holders and revokes their leases, with one transaction for every <see cref="MaxAtOnce"/> leases.
+    /// </summary>
     internal async Task RunAsync(Deadline deadline)
     {
         await ReadHoldersAsync(deadline);
@@ -84,7 +89,9 @@ internal sealed partial class ForceRelease(
     internal static LeaseQueue EndHolders(LeaseQueue queue) =>
         queue.Holders.Take(MaxAtOnce).Aggregate(queue, (left, holder) => left.End(new Ending(holder.Node, LockEventType.Revoked)));
 
-    /// <summary>Logs the leases that <see cref="EndHolders"/> has ended, with their principals if <see cref="ReadLeasesAsync"/> saw them.</summary>
+    /// <summary>
+    /// Logs the leases that <see cref="EndHolders"/> has ended, with their principals if <see cref="ReadLeasesAsync"/> saw them.
+    /// </summary>
     internal void LogEnded(LeaseQueue before) =>
         LogEnded([
             .. before

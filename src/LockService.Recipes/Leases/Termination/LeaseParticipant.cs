@@ -32,7 +32,10 @@ internal sealed class LeaseParticipant(
 
     internal override IReadOnlyList<string> Nodes => [lease.Path];
 
-    /// <summary>An ended lease needs no check in the transaction, because a lease never comes back.</summary>
+    /// <summary>
+    /// Whether the write must include this lease: the transaction refers to it, and it existed when it was read. An ended lease needs no
+    /// check, because it can never become held again.
+    /// </summary>
     internal override bool IsUsed => _isAsked && _record is not null;
 
     /// <summary>Returns whether the lease is held, and makes the transaction conditional on that.</summary>
@@ -42,7 +45,10 @@ internal sealed class LeaseParticipant(
         return _record is not null && !_isReleased;
     }
 
-    /// <summary>Counts a configuration key whose next version will be bound to this lease.</summary>
+    /// <summary>
+    /// Counts a configuration key that is about to be bound to this lease against the lease's limit of bound keys, and makes the
+    /// transaction conditional on the lease being held.
+    /// </summary>
     /// <returns>The lease's path, or null if the lease has ended.</returns>
     /// <exception cref="TooManyBoundKeysException">The lease already has 100 bound keys.</exception>
     internal string? Bind(ConfigParticipant key) =>
@@ -89,7 +95,10 @@ internal sealed class LeaseParticipant(
         _bound = _boundKeys > 0 ? await boundKeysReader.ReadAsync([lease.Path], deadline) : null;
     }
 
-    /// <summary>Excludes a bound key from the release, because its own participant changes the key and its binding.</summary>
+    /// <summary>
+    /// Excludes a bound key from the keys that the release deletes, because the same transaction changes that key, and the key's
+    /// participant writes both the key and its binding.
+    /// </summary>
     internal void Leave(ConfigParticipant key) => _bound?.Leave(key.Resource);
 
     internal override void AddTo(AtomicWrite unit)

@@ -27,7 +27,9 @@ internal sealed class LeaseTerminator(
     /// <param name="ending">The reason and the expected version. Its <see cref="Ending.Node"/> is ignored.</param>
     /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="outcome">The idempotency record to create, or null.</param>
-    /// <param name="prefer">Names a successor before the next lease is granted, or null.</param>
+    /// <param name="prefer">
+    /// A function that marks an election's successor in the queue before the next lease is granted; null for none.
+    /// </param>
     /// <returns>False if the lease has already ended, or was renewed and so has another version.</returns>
     internal async Task<bool> EndAsync(
         Lease lease,
@@ -88,7 +90,7 @@ internal sealed class LeaseTerminator(
             return ending;
         }
 
-        // Without a synchronized shared clock the hold counts from now, so the lock becomes available late but never early.
+        // If the shared time of the grant is unknown, the minimum hold counts from now, so the lock becomes available late but never early.
         long age = holder.HeldFrom > 0 ? Math.Max(0, sharedClock.Now - holder.HeldFrom) : 0;
         long opensAt =
             holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs

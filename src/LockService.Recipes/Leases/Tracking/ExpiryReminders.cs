@@ -6,16 +6,18 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
 
-/// <summary>Asks the other instances to expire a lease ahead of their backlog, because a client of this instance is waiting for it.</summary>
+/// <summary>
+/// Asks the other instances to expire a lease ahead of their backlog, because a client of this instance is waiting for it.
+/// </summary>
 /// <remarks>
 /// <para>
-/// An instance that first sees a lease late must count a full TTL from then. Only the instance that wrote the lease can expire it on time, and
-/// that instance may have a backlog and not know of the waiting client. A reminder is a znode that is created and deleted in one transaction;
-/// the <c>RemoteGrantWatcher</c> of every instance sees its name.
+/// An instance that first sees a lease late must count a full TTL from then. Only the instance that wrote the lease can expire it on time,
+/// and that instance may have a backlog and not know of the waiting client. A reminder is a znode that is created and deleted in one
+/// transaction; the <c>RemoteGrantWatcher</c> of every instance sees its name.
 /// </para>
 /// <para>
-/// A reminder is sent only if a lease is overdue by its mtime, so normal operation sends none. Using a wall clock for this is safe: a reminder
-/// changes the order in which expired leases are ended, never whether a lease has expired.
+/// A reminder is sent only if a lease is overdue by its mtime, so normal operation sends none. Using a wall clock for this is safe: a
+/// reminder changes the order in which expired leases are ended, never whether a lease has expired.
 /// </para>
 /// </remarks>
 internal sealed class ExpiryReminders(CommitPipelines lanes, StoreReader store, CoordinationOptions options)
@@ -29,7 +31,10 @@ internal sealed class ExpiryReminders(CommitPipelines lanes, StoreReader store, 
         return name.StartsWith(Prefix, StringComparison.Ordinal) ? root + Uri.UnescapeDataString(name[Prefix.Length..]) : null;
     }
 
-    /// <summary>Sends a reminder on a best-effort basis. Without it, the lease still expires in its turn.</summary>
+    /// <summary>
+    /// Sends a reminder on a best-effort basis. If the reminder is lost, the lease is still expired when it reaches the front of the
+    /// backlog.
+    /// </summary>
     internal async Task SendAsync(string leasePath)
     {
         string folder = GrantNotices.FolderOf(options.Root);

@@ -10,27 +10,36 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// Expires leases without synchronized clocks. When this instance has seen a lease's znode unchanged for one TTL on its own monotonic clock,
-/// it ends the lease with a write that is conditional on that version. Any number of instances may therefore track the same lease.
+/// Expires leases without synchronized clocks. When this instance has seen a lease's znode unchanged for one TTL on its own monotonic
+/// clock, it ends the lease with a write that is conditional on that version. Any number of instances may therefore track the same lease.
 /// </summary>
 /// <remarks>
 /// <list type="number">
 /// <item>Code that grants, renews or reads a lease reports it with <see cref="LeaseTable.Observe"/>.</item>
-/// <item>One TTL later the znode is read again, in a batch. A new version is a renewal through another instance and restarts the TTL.</item>
-/// <item>Otherwise the lease joins a backlog, from which a bounded number of leases at a time is ended. A renewal that commits first wins.</item>
+/// <item>One TTL later the znode is read again, in a batch. A new version is a renewal through another instance and restarts the
+/// TTL.</item>
+/// <item>Otherwise the lease joins a backlog, from which a bounded number of leases at a time is ended. A renewal that commits first
+/// wins.</item>
 /// </list>
 /// <para>
 /// When a large client dies, its leases expire together and the backlog takes seconds to drain. Leases that a client is waiting for
-/// (<see cref="LeaseTable.Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay them.
+/// (<see cref="LeaseTable.Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay
+/// them.
 /// </para>
 /// <para>Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table.</para>
 /// </remarks>
 internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
 {
-    /// <summary>The znodes per read. With one read per tick, each schedule can check 40,000 leases a second.</summary>
+    /// <summary>
+    /// The maximum number of znodes per read. Each of the table's schedules (leases ordered by due time) gets one read per tick, and so can
+    /// check 40,000 leases a second.
+    /// </summary>
     private const int MaxBatchSize = 1_000;
 
-    /// <summary>The expiries in flight per queue. They fill about two transactions, which is all that a renewal has to wait for.</summary>
+    /// <summary>
+    /// The maximum number of expiries in flight for each work queue. They fill about two transactions, so a burst of expiries delays a
+    /// client's renewal by no more than that.
+    /// </summary>
     private const int MaxConcurrentExpiries = 100;
 
     /// <summary>The minimum interval between timer callbacks. A lease can end this much after its TTL.</summary>
@@ -103,7 +112,10 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
         return NextDue;
     }
 
-    /// <summary>Step 2.</summary>
+    /// <summary>
+    /// Reads the znodes of leases that are due, and expires or reschedules each lease according to the result (step 2 in the class
+    /// remarks).
+    /// </summary>
     private async Task ReadAsync(List<TrackedLease> leases)
     {
         ReadBatchResult read;
@@ -163,12 +175,13 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
 
     private Task ExpireFromBacklogAsync(TrackedLease lease) => TryClaimFromBacklog(lease) ? ExpireAsync(lease) : Task.CompletedTask;
 
-    /// <summary>Step 3.</summary>
+    /// <summary>Ends a lease whose znode was unchanged for a whole TTL, unless it is renewed first (step 3 in the class remarks).</summary>
     private async Task ExpireAsync(TrackedLease lease)
     {
         try
         {
-            // During an outage the holder cannot renew, so the lease waits until the end of the outage has restarted its countdown.
+            // Do not expire a lease while disconnected, because its holder may be unable to renew. The end of the outage restarts the
+            // lease's countdown.
             if (IsConnected && !_alarm.Stopping.IsCancellationRequested && ConfirmExpired(lease) is { } node)
             {
                 await lease.Handler.ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
@@ -179,7 +192,7 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
         }
         catch (Exception e)
         {
-            // Catches bugs too: a lease that dropped out of the schedule would never expire.
+            // Catch every exception, even one caused by a bug, because a lease that is not rescheduled would never expire.
             RetryLater([lease], e is ZooKeeperException or CoordinationException or OperationCanceledException ? e.Message : e.ToString());
         }
     }

@@ -44,9 +44,12 @@ internal sealed class LocalWaiter(LeaseRequest request, long arrivedAt)
         Signal();
     }
 
-    /// <summary>Posts what a committed state of one of the request's queues says about it.</summary>
+    /// <summary>
+    /// Looks up the request in a committed state of one of its queues, and posts the matching notification: granted, dropped, or called
+    /// because its turn has come.
+    /// </summary>
     /// <param name="queue">A state that is at least as recent as the write that added the waiter.</param>
-    /// <param name="sendTimes">Dates a grant by its zxid.</param>
+    /// <param name="sendTimes">Maps the zxid of a grant to a local timestamp that is known to precede the grant.</param>
     internal void NotifyFrom(LeaseQueue queue, SendTimes sendTimes)
     {
         if (queue.HolderOf(request.Node) is { } holder)
@@ -86,7 +89,7 @@ internal enum WaiterNotification
 {
     Called = 1,
 
-    /// <summary>Is never removed from the mailbox.</summary>
+    /// <summary>The waiter was removed from a queue. Unlike the other notifications, this one stays in the mailbox permanently.</summary>
     Dropped = 2,
     LivenessChanged = 4,
     Reconnected = 8,
@@ -122,8 +125,8 @@ internal sealed class LocalWaiters(CoordinationOptions options)
     }
 
     /// <summary>
-    /// Elects one waiter per resource to do the periodic checks, so that their cost does not grow with the queue. Returns whether it is
-    /// this waiter.
+    /// Elects one waiter per resource to do the periodic checks, so that their cost does not grow with the queue. Returns true if the given
+    /// waiter is the elected one.
     /// </summary>
     internal bool TryBecomeChecker(LocalWaiter waiter, LeaseResource resource) =>
         _checkerByResource.GetOrAdd(resource.Path, waiter) == waiter;

@@ -5,12 +5,14 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// Expires overdue leases on behalf of a request that does not wait, such as a read or a try-acquire. Without this, the response would report
-/// a dead holder for as long as its lease waits in the backlog of the <see cref="LeaseObserver"/>.
+/// Expires overdue leases on behalf of a request that does not wait, such as a read or a try-acquire. Without this, the response would
+/// report a dead holder for as long as its lease waits in the backlog of the <see cref="LeaseObserver"/>.
 /// </summary>
 internal sealed class OverdueLeases(LeaseObserver observer, StoreReader store, TimeProvider clock)
 {
-    /// <summary>The leases that one request waits for. Further overdue leases are only prioritized.</summary>
+    /// <summary>
+    /// The maximum number of overdue leases whose end one request waits for. Further overdue leases are only prioritized.
+    /// </summary>
     private const int MaxAwaited = 100;
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromMilliseconds(500);
@@ -38,7 +40,10 @@ internal sealed class OverdueLeases(LeaseObserver observer, StoreReader store, T
         return waits is not null && (await Task.WhenAll(waits)).Contains(true);
     }
 
-    /// <summary>Watches the znode, because the instance that ends the lease may be another one.</summary>
+    /// <summary>
+    /// Waits up to 500 ms for a lease's znode to change or be deleted, and returns whether it did. This uses a watch, because another
+    /// instance may be the one that ends the lease.
+    /// </summary>
     private async Task<bool> WaitForChangeAsync(string path, int version, CancellationToken cancellationToken)
     {
         var deadline = Deadline.After(s_maxWait, clock);

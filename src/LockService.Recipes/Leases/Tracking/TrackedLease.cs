@@ -3,7 +3,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// One row of the <see cref="LeaseTable"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic clock.
+/// One row of the <see cref="LeaseTable"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic
+/// clock.
 /// </summary>
 internal sealed class TrackedLease
 {
@@ -29,19 +30,26 @@ internal sealed class TrackedLease
     /// <summary>The highest version of the znode that this instance has seen.</summary>
     internal int Version { get; set; }
 
-    /// <summary>The TTL stored in <see cref="Version"/>.</summary>
+    /// <summary>The TTL that the znode had at <see cref="Version"/>.</summary>
     internal TimeSpan Ttl { get; set; }
 
-    /// <summary>The parsed data of <see cref="Version"/>, if the caller of <see cref="LeaseTable.Observe"/> supplied it.</summary>
+    /// <summary>The znode's parsed data at <see cref="Version"/>, if the caller of <see cref="LeaseTable.Observe"/> supplied it.</summary>
     internal object? Content { get; set; }
 
-    /// <summary>The start of the countdown: when this instance first saw <see cref="Version"/>, or when it set <see cref="Left"/>.</summary>
+    /// <summary>
+    /// The start of the countdown: when this instance first saw <see cref="Version"/>, or when it set <see cref="Left"/>.
+    /// </summary>
     internal long Since { get; set; }
 
-    /// <summary>Replaces <see cref="Ttl"/> if another instance or the shared clock has shown that less time remains.</summary>
+    /// <summary>
+    /// The time that remained at <see cref="Since"/>, if a time saved by another instance or the shared clock has shown it to be less than
+    /// <see cref="Ttl"/>. The countdown then uses this value instead of the TTL.
+    /// </summary>
     internal TimeSpan? Left { get; set; }
 
-    /// <summary>When a minimum hold ends, in milliseconds on the shared clock; 0 once it has been converted to <see cref="Left"/>.</summary>
+    /// <summary>
+    /// When a minimum hold ends, in milliseconds on the shared clock; 0 once it has been converted to <see cref="Left"/>.
+    /// </summary>
     internal long OpensAt { get; set; }
 
     /// <summary>The secondary znodes of a multi-lock lease, which have no TTL of their own.</summary>
@@ -53,12 +61,15 @@ internal sealed class TrackedLease
     /// <summary>When this instance last read or wrote the znode.</summary>
     internal long SeenAt { get; set; }
 
-    /// <summary>If the lease falls due before this time, a client is waiting for its expiry and it bypasses the backlog.</summary>
+    /// <summary>
+    /// Set when a client is waiting for this lease to expire. If the lease is due by this time, it is checked and expired ahead of other
+    /// overdue leases.
+    /// </summary>
     internal long PriorityUntil { get; set; } = long.MinValue;
 
     /// <summary>
-    /// When the instance that wrote <see cref="Version"/> should have expired the lease (see <see cref="ExpiryReminders"/>); null if that is
-    /// this instance, or is unknown.
+    /// When the instance that wrote <see cref="Version"/> should have expired the lease (see <see cref="ExpiryReminders"/>); null if this
+    /// instance wrote that version, or if the time is unknown.
     /// </summary>
     internal long? RemindAt { get; set; }
 

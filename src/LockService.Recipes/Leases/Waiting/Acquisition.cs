@@ -24,8 +24,9 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <list type="number">
 /// <item>One write grants the lease if the resources are free, and otherwise adds the request to their queues.</item>
 /// <item>
-/// The write that ends the previous lease also grants this one, on whichever instance it happens. A request for several locks is only
-/// <em>called</em> in each queue, and takes all the locks itself once it is first everywhere.
+/// The write that ends the previous lease also grants this one, on whichever instance it happens. A request for several locks is not
+/// granted that way. It is <em>called</em> (notified that its turn has come) in each queue, and takes all the locks itself once it is first
+/// in all of them.
 /// </item>
 /// <item>When the wait times out, the client disconnects or the instance shuts down, another write removes the waiter.</item>
 /// </list>
@@ -123,7 +124,10 @@ internal sealed class Acquisition(
         localWaiters.Remove(_waiter);
     }
 
-    /// <summary>The only place where the state changes.</summary>
+    /// <summary>
+    /// Applies an event to the state machine, starts the transition's background task, and returns the response to send, if any. This is
+    /// the only place where the state changes.
+    /// </summary>
     private WaiterResponse Apply(WaiterEvent @event)
     {
         bool isRetryable = request.Record is not null && request.Options.IsAnswered?.Invoke() != true;
@@ -224,7 +228,8 @@ internal sealed class Acquisition(
             cancellationToken.ThrowIfCancellationRequested();
             Task<WaiterEvent> admission = AdmitAsync(place, mayDelay: request.MayWait);
 
-            // A shutdown does not wait long for the write of a waiter. A request that arrives after that limit may still find a free lock.
+            // During a shutdown, stop waiting for this write once the drain deadline passes. A request that arrives after that deadline
+            // awaits its write normally, because it may still find the lock free.
             bool mayAbandon = request.MayWait && !drainDeadline.Token.IsCancellationRequested;
             return await (mayAbandon ? admission.MayBeAbandoned().WaitAsync(drainDeadline.Token) : admission);
         }
@@ -254,7 +259,7 @@ internal sealed class Acquisition(
         string place = await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline());
         WaiterEvent outcome = await AdmitAsync(place, mayDelay: false);
 
-        // If such a queue does not admit it, the waiter has lost that position and must leave the other queues.
+        // If a queue does not take the waiter back, the waiter has lost its position there and must leave the other queues too.
         return outcome is WaiterEvent.Rejected or WaiterEvent.QueueFull ? WaiterEvent.Dropped : outcome;
     }
 
@@ -338,7 +343,10 @@ internal sealed class Acquisition(
         }
     }
 
-    /// <summary>Builds the grant. An old lease is renewed first, so that the client has time to use it.</summary>
+    /// <summary>
+    /// Builds the grant. If the lease may have been granted more than 1 s or a quarter of its TTL ago, it is renewed first, so that the
+    /// client has time to use it.
+    /// </summary>
     private async Task<WaiterEvent> DeliverAsync(CancellationToken cancellationToken)
     {
         Debug.Assert(_waiter.Lease is not null, "Only the event Granted leads to this state.");
@@ -405,15 +413,15 @@ internal sealed class Acquisition(
         }
         else if (state == WaiterState.Leaving && _waiter.Has(WaiterNotification.LivenessChanged))
         {
-            // A retry may have replaced the paused waiter in only some of its queues. Pausing hands it the other positions too, so that
-            // multi-lock requests stay in the same order in every queue.
+            // A retry may have replaced this paused waiter in only some of its queues. Publishing the pause gives the retry this waiter's
+            // positions in the other queues too, so that multi-lock requests stay in the same order in every queue.
             await PublishPauseAsync();
         }
 
         LeaseQueue[] before = await ChangeAsync(queues => [.. queues.Select(Leave)]);
         if (state != WaiterState.GivingBack && HasLease(before))
         {
-            // The instance that grants a lease leaves its expiry to the waiter's instance.
+            // The lease is kept for a retry. The granting instance does not track the expiry of a remote waiter's lease, so this one must.
             TrackExpiry(_waiter.Lease!);
         }
 
@@ -493,7 +501,10 @@ internal sealed class Acquisition(
         }
     }
 
-    /// <summary>The countdown starts now. Starting it at <see cref="GrantedLease.SentAt"/> could expire the lease early.</summary>
+    /// <summary>
+    /// Starts tracking the expiry of the granted lease. The countdown starts now, because starting it at <see cref="GrantedLease.SentAt"/>
+    /// could expire the lease early.
+    /// </summary>
     private void TrackExpiry(GrantedLease lease)
     {
         string path = request.Lease.Path;
@@ -518,7 +529,10 @@ internal sealed class Acquisition(
     private Task<LeaseQueue[]> ReadQueuesAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(request.Resources.Select(one => leaseStore.Of(one.Kind).ReadAsync(one.Name, cancellationToken)));
 
-    /// <summary>Timers round down to whole milliseconds, so the timeout is rounded up to avoid a busy loop just before it.</summary>
+    /// <summary>
+    /// Waits for the task, the timeout or cancellation, without throwing. Timers round down to whole milliseconds, so the timeout is
+    /// rounded up to avoid a busy loop during its last millisecond.
+    /// </summary>
     private ConfiguredTaskAwaitable SleepAsync(Task wakeUp, TimeSpan timeout, CancellationToken cancellationToken) =>
         wakeUp
             .WaitAsync(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(timeout.TotalMilliseconds))), clock, cancellationToken)

@@ -9,7 +9,9 @@ namespace LockService.Recipes.Leases.Waiting;
 /// </summary>
 internal static class Admission
 {
-    /// <summary>Decides on a new request, or on a waiter that was called.</summary>
+    /// <summary>
+    /// Decides the outcome for a new request, or for a waiter that was notified that its turn has come in one of its queues.
+    /// </summary>
     /// <param name="waiter">The request.</param>
     /// <param name="queues">The current state of each of the request's resources.</param>
     /// <param name="place">This instance's ephemeral znode; see <see cref="Waiter.Place"/>.</param>
@@ -71,7 +73,10 @@ internal static class Admission
     internal static LeaseQueue[] Without(LeaseRequest request, LeaseQueue[] queues) =>
         Array.ConvertAll(queues, queue => queue.WaiterOf(request.Node) is null ? queue : queue.Leave(request.Node).Advance());
 
-    /// <summary>A full queue still admits a conversion, of which there is at most one, and the retry of one of its waiters.</summary>
+    /// <summary>
+    /// Whether the request must be rejected because the queue is full. A full queue still admits a conversion, of which there is at most
+    /// one, and the retry of one of its waiters.
+    /// </summary>
     private static bool ExceedsCapacity(LeaseRequest request, LeaseQueue before, LeaseQueue entered) =>
         request.Conversion is null
         && entered.Waiters.Length > before.Waiters.Length

@@ -54,6 +54,9 @@ internal sealed class BridgedAcquisition(
     private TimeSpan Left =>
         request.Options.Wait - clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
+    /// <summary>
+    /// Waits until the lease also holds the native lock of each bridged resource. Releases the lease on a timeout or failure.
+    /// </summary>
     /// <param name="grant">The lease, which has not been returned to the client yet.</param>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
     internal async Task<AcquireResult> TakeAsync(LockGrant grant, CancellationToken cancellationToken)
@@ -81,7 +84,8 @@ internal sealed class BridgedAcquisition(
                 _unrecorded = record is null ? -1 : observer.Known(request.Lease.Path)?.Version ?? 0;
                 if (await RenewAsync(terms, record) is not { } renewed)
                 {
-                    // A collision means that a duplicate of the request succeeded. The caller replays its record.
+                    // If the idempotency record already exists, a duplicate of this request has succeeded. The caller then replays that
+                    // record instead of returning this result.
                     return record is { Collided: true } ? new AcquireResult.Ended() : throw Lost();
                 }
 
@@ -134,7 +138,8 @@ internal sealed class BridgedAcquisition(
         renewals.Create(request.Lease, terms, along).RunAsync(pipelines.NewDeadline(), CancellationToken.None);
 
     /// <summary>
-    /// The version check keeps the lease if its idempotency record was written, because a retry may have returned it to the client.
+    /// Releases the lease, unless its idempotency record was written, because a retry may then have returned the lease to the client. That
+    /// write also changes the lease's version, so the version check makes this release fail.
     /// </summary>
     private Task ReleaseAsync() =>
         terminator.EndAsync(

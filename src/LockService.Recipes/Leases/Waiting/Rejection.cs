@@ -57,7 +57,9 @@ internal sealed class Rejection(
         };
     }
 
-    /// <summary>A converting client is a holder, but is not blocked by its own lease.</summary>
+    /// <summary>
+    /// Returns the queue without the lease that the request wants to convert, so that the client is not reported as blocked by itself.
+    /// </summary>
     private LeaseQueue WithoutCaller(LeaseQueue queue) =>
         request.Conversion is { Lease.Node: var own } ? queue with { Holders = [.. queue.Holders.Where(one => one.Node != own)] } : queue;
 
@@ -81,7 +83,8 @@ internal sealed class Rejection(
             is not null;
 
     /// <summary>
-    /// Suggests a retry delay. A holder can release at any time, so its remaining TTL is capped; a lock delay lasts its full time.
+    /// Suggests a retry delay: the shortest remaining TTL of the holders, capped at 5 s because a holder can release at any time. If a lock
+    /// delay or minimum hold lasts longer, its full remaining time is returned.
     /// </summary>
     internal static TimeSpan RetryAfter(LockState state)
     {

@@ -13,12 +13,14 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>Notifies this instance's waiters when another instance grants them a lease, calls them or drops them.</summary>
+/// <summary>
+/// Notifies this instance's waiters when another instance grants them a lease, finds that their turn has come, or drops them from a queue.
+/// </summary>
 /// <remarks>
 /// <para>
 /// The other instance's transaction creates and deletes <c>granted/&lt;lease&gt;</c>. Nothing is stored, but every instance's recursive
 /// watch on that directory reports the name, and the waiter's instance then reads the queue. The same directory carries
-/// <see cref="ExpiryReminders"/> and requests for a turn.
+/// <see cref="ExpiryReminders"/> and requests to pause writes to a contended resource (<see cref="GrantNotices.TurnNotice"/>).
 /// </para>
 /// <para>
 /// Watch events are lost while the connection is down, so each time the watch is set, all local waiters re-read their queues.
@@ -68,7 +70,7 @@ internal sealed class RemoteGrantWatcher : IAsyncDisposable
         );
     }
 
-    /// <summary>How many times the watch has been set, which is once more after every gap in its events.</summary>
+    /// <summary>How many times the watch has been set. It is set at startup, and again after every gap in its events.</summary>
     internal int WatchCount => Volatile.Read(ref _watchCount);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();

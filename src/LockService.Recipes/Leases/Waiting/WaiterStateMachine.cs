@@ -107,7 +107,10 @@ internal static class WaiterStateMachine
 
     private static WaiterTransition FailAfterJoining(WaiterContext context) => Fail(FailureAfterJoining(context), context);
 
-    /// <summary>Invariant 4: another instance can grant the lease until the waiter has left, and a retryable request keeps it.</summary>
+    /// <summary>
+    /// Chooses the response to a failure after the request has joined the queues. Another instance can grant the lease until the waiter has
+    /// left, and a retryable request keeps such a lease, so its outcome must be reported as unknown (invariant 4 in the class remarks).
+    /// </summary>
     private static WaiterResponse FailureAfterJoining(WaiterContext context) =>
         context.IsRetryable ? WaiterResponse.OutcomeUnknown : WaiterResponse.Failure;
 }
@@ -151,7 +154,9 @@ internal enum WaiterState
     /// <summary>Waiting up to 10 s for the disconnected client to retry with the same idempotency key.</summary>
     AwaitingRetry,
 
-    /// <summary>Writing: leaves the paused waiter to the other instances. See <see cref="ParkedWaiters"/>.</summary>
+    /// <summary>
+    /// Writing: during a shutdown, keeps the paused waiter in its queues for a retry at another instance. See <see cref="ParkedWaiters"/>.
+    /// </summary>
     Parking,
 
     /// <summary>Writing: leaves the queues, and keeps a granted lease for a retry.</summary>
@@ -181,7 +186,10 @@ internal enum WaiterEvent
     /// <summary>Another shared holder is already waiting to convert its lease. Waiting as well would be a deadlock.</summary>
     ConversionConflict,
 
-    /// <summary>Other requests took precedence before this one was decided, and there is time to try again.</summary>
+    /// <summary>
+    /// The request is still undecided and must be tried again: its write timed out behind concurrent writers, or earlier waiters used up
+    /// the grants that one write allows.
+    /// </summary>
     Contended,
 
     /// <summary>The write has committed, or turned out to be unnecessary.</summary>

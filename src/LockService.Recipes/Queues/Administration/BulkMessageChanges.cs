@@ -109,7 +109,8 @@ internal sealed class BulkMessageChanges(
 
             if (!await FinishAsync(tree, last, done + last.Length, record, cancellationToken))
             {
-                // A message in the last chunk was changed concurrently. Apply the others individually, and then write the record alone.
+                // A message in the last chunk was changed concurrently. Apply the chunk's transitions one at a time, and then commit the
+                // idempotency record in a write of its own.
                 await MoveAsync(last);
                 last = [];
                 await FinishAsync(tree, last, done, record, cancellationToken);
@@ -119,14 +120,16 @@ internal sealed class BulkMessageChanges(
         }
         catch (CoordinationException e) when (done > 0 && e is StoreUnavailableException or DrainingException)
         {
-            // StoreUnavailableException would mean that nothing was changed, but a write has already happened.
+            // Earlier chunks are already committed, so report an unknown outcome. The original exception would tell the client that nothing
+            // was changed.
             throw new EffectUnknownException(
                 $"At least {done} messages were changed before the failure. Send the request again to change the rest.",
                 e
             );
         }
 
-        // If the chunk conflicts, apply its transitions one at a time, counting each in case a later one throws.
+        // Commits a chunk in one write. After a conflict, commits its transitions one at a time and updates the count after each, so that
+        // the count is correct if a later one throws.
         async Task MoveAsync(DeliveryTransition[] some)
         {
             if (some.Length == 0 || await deliveries.TryCommitAsync(tree, some, cancellationToken))

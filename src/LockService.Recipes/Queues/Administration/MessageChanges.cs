@@ -34,7 +34,7 @@ internal sealed class MessageChanges(
         CancellationToken cancellationToken
     )
     {
-        // A new priority needs a new message number, which comes from the tail.
+        // A new priority needs a new message number, and assigning a number writes the queue's tail znode.
         return priority is null
             ? transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken)
             : transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
@@ -139,7 +139,10 @@ internal sealed class MessageChanges(
         return before.Restarted(delay ?? TimeSpan.FromMilliseconds(Math.Max(1, before.DueAt - now)), now);
     }
 
-    /// <summary>The priority is part of a message's immutable name, so a copy with the same body and history replaces the message.</summary>
+    /// <summary>
+    /// Plans a priority change. The priority is part of the message's znode name, which cannot change, so the write deletes the message and
+    /// creates a copy with the same body and history.
+    /// </summary>
     private async Task<QueuePlan<(MessageChange, string)>> PlanNewPriorityAsync(
         CachedQueue queue,
         VersionedTail tail,
@@ -159,7 +162,8 @@ internal sealed class MessageChanges(
         MessageName name = message.Name with { Priority = priority, Number = next[priority]++, Nonce = MessageName.NewNonce() };
         string id = DeliveryId.MessageId(tree.Incarnation, name);
 
-        // A deduplication key knows only the message's first id. The forwarding znode leads from that id to the current one.
+        // A deduplication key stores the id that the message had when it was enqueued. The forwarding znode maps that id to the current
+        // one, so that the key still finds its message.
         string firstId = delivery.FirstId ?? DeliveryId.MessageId(tree.Incarnation, message.Name);
         string forwardingPath = Deduplication.PathOfMoved(tree, firstId);
         DeliveryTransition[] transitions = [new(message, null), new(name, null, delivery with { FirstId = firstId })];

@@ -123,8 +123,9 @@ internal sealed class QueueChanges(
                 RemoveResult.Removed,
                 write =>
                 {
-                    // The tail's path is unique to this incarnation, so deleting it proves that the pointer has not been re-created.
-                    // Its version proves that the settings are unchanged.
+                    // The pointer needs no version check: the tail's path is unique to this incarnation, so the write fails if the queue
+                    // has been deleted and re-created. For a conditional removal, the tail's version check proves that the settings are
+                    // unchanged.
                     write.Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version);
                     write.Delete(tail.Tree.Pointer, -1);
                     write.Touch(tail.Tree.Pauses);
@@ -139,7 +140,10 @@ internal sealed class QueueChanges(
         }
     }
 
-    /// <summary>An unconditional removal does not need the content of the tail, so it also works if the tail is unreadable.</summary>
+    /// <summary>
+    /// Reads the tail of the queue to remove; null if there is no such queue. An unconditional removal does not need the tail's data, so it
+    /// gets an empty record instead of an error if that data cannot be parsed.
+    /// </summary>
     private async Task<VersionedTail?> FindToRemoveAsync(CachedQueue queue, StateCondition condition, Deadline deadline)
     {
         try

@@ -38,7 +38,8 @@ internal sealed class QueueSweep(
     private const int SegmentsPerSweep = 20;
 
     /// <summary>
-    /// Added to a delay that is taken over from another instance, whose shared clock may have lagged when the delay started.
+    /// The milliseconds added to a delay that is taken over from another instance. That instance's shared clock may have lagged when it
+    /// computed the due time, and without the margin the delay could end early.
     /// </summary>
     private const long MarginMs = 1_000;
 
@@ -101,7 +102,9 @@ internal sealed class QueueSweep(
         await RemoveKeysAsync(tree, cancellationToken);
     }
 
-    /// <summary>The segments that this sweep inspects.</summary>
+    /// <summary>
+    /// Selects the segments that this sweep inspects. Successive sweeps rotate through all segments, one chunk per sweep.
+    /// </summary>
     private SegmentName[] SegmentsToInspect(SegmentName[] segments) =>
         segments.Length == 0
             ? []
@@ -123,7 +126,8 @@ internal sealed class QueueSweep(
             (reader, token) => reader.ReadAsync(segment, token),
             cancellationToken
         );
-        // Check the tracker that matches the current state. The other tracker may hold an outdated entry for the same message.
+        // Select the leased and delayed messages that need a timer. Look up a delayed message only in the delay timers, and a leased
+        // message only in the lease observer: either may still hold an entry from the message's previous state.
         IEnumerable<MessageName> untimed = content
             .On(QueueFolder.Deliveries)
             .Except(content.On(QueueFolder.Returned))
@@ -158,8 +162,8 @@ internal sealed class QueueSweep(
     }
 
     /// <summary>
-    /// Deletes empty segments. All their numbers have been assigned, and a delivery or marker requires its message, so nothing can be added
-    /// to them again.
+    /// Deletes those of the given segments that are empty. The caller passes only segments whose message numbers have all been assigned. A
+    /// delivery znode or marker exists only while its message does, so such a segment stays empty.
     /// </summary>
     private async Task RemoveFinishedAsync(QueueTree tree, SegmentName[] segments, CancellationToken cancellationToken)
     {
@@ -213,7 +217,10 @@ internal sealed class QueueSweep(
         return [.. paths.Index().Where(path => !hold[path.Index]).Select(path => (path.Item, keys[path.Index]!.Stat.Version))];
     }
 
-    /// <summary>Deletes znodes atomically. If one was used in the meantime, the write fails and the next sweep tries again.</summary>
+    /// <summary>
+    /// Deletes znodes atomically. The result is ignored: if a znode has changed since it was read, nothing is deleted and the next sweep
+    /// checks again.
+    /// </summary>
     private async Task DeleteAsync(QueueTree tree, IEnumerable<(string Path, int Version)> nodes, CancellationToken cancellationToken)
     {
         AtomicWrite write = tree.NewWrite();

@@ -152,7 +152,8 @@ internal sealed class DeliveryWriter(
         );
         Debug.Assert(transition.To is not { State: DeliveryState.Leased, Secret: "" }, "A leased message has a secret.");
 
-        // A message's first delivery adds a znode and can be rejected. Later moves must pass, or the message could never leave the queue.
+        // Creating a message's delivery znode takes new storage, so a quota may reject it. Every other transition is exempt from the
+        // quotas; otherwise a message could never leave the queue once the store is full.
         string? account = transition.To?.Account ?? transition.Before?.Record.Account ?? write.Account;
         QuotaClass quotaClass = transition is { Before: null, To: not null } ? QuotaClass.Existing : QuotaClass.Exempt;
         using AtomicWrite.ChargeScope charge = write.ChargeTo(account, quotaClass);
@@ -170,7 +171,8 @@ internal sealed class DeliveryWriter(
                 writer.AddCreation(write.Check(tree.Message(transition.Name), 0), delivery, to.ToBytes());
                 break;
             default:
-                // Creating and deleting the delivery znode proves that the message has not been leased in the meantime.
+                // The message had no delivery znode when it was read. ZooKeeper has no "check absent" operation, so create and delete the
+                // znode: the creation fails if the message has been leased or delayed in the meantime.
                 writer.AddCreation(write, delivery);
                 write.Delete(delivery, -1);
                 break;
@@ -249,7 +251,8 @@ internal sealed class DeliveryWriter(
     }
 
     /// <summary>
-    /// Stops tracking the lease that a version has ended. A later version is kept, because the message may already have been leased again.
+    /// Stops tracking a message's lease after the write that produced <paramref name="version"/> of its delivery znode. A tracked lease
+    /// with that version or a later one is kept, because the message has then been leased again.
     /// </summary>
     private void Forget(string path, int version)
     {

@@ -24,7 +24,10 @@ internal sealed class LeaseOperations(
     SharedClock sharedClock
 )
 {
-    /// <summary>Replaces the delivery record of each leased message with <paramref name="next"/>, or deletes the message if that is null.</summary>
+    /// <summary>
+    /// Replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message if that
+    /// result is null.
+    /// </summary>
     /// <returns>The leases that had already ended, in the order given.</returns>
     internal Task<IReadOnlyList<string>> ChangeAsync(
         LocalQueue queue,
@@ -51,7 +54,8 @@ internal sealed class LeaseOperations(
             IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
             if (isExtension && held.Keys.Any(id => id.Message.ExpiresAt != 0))
             {
-                // An unsynchronized clock reads 0, at which no message has expired.
+                // The lease of a message whose TTL has expired must not be extended. Wait for the shared clock first: until it is
+                // synchronized it reads 0, and no message would seem expired.
                 await sharedClock.KnownAsync(cancellationToken);
                 held = held.Where(lease => !lease.Key.Message.HasExpired(sharedClock.Now)).ToDictionary();
             }
@@ -83,8 +87,8 @@ internal sealed class LeaseOperations(
         });
 
     /// <summary>
-    /// Replays a dequeue for a retry with the same idempotency key: the same messages with the same leases. The client counts the leases
-    /// from its retry, so they are extended first. Leases that have ended are left out.
+    /// Replays a dequeue for a retry with the same idempotency key, returning the same messages with the same lease ids. The client
+    /// measures the lease duration from the time of its retry, so the leases are restarted first. Leases that have ended are left out.
     /// </summary>
     internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
         LocalQueue queue,

@@ -18,16 +18,23 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// </para>
 /// <para>
 /// Threading: the loop runs while there are requests, and owns the window. Other threads add requests, post updates to the window and
-/// signal the loop. Invariants: a request gets an empty result only after a linearizable read that began after it arrived; and every
-/// iteration completes a request, loads a segment, waits, or counts as a retry that fails the requests past their deadline.
+/// signal the loop. Invariant: a request gets an empty result only after a linearizable read that began after it arrived. The loop cannot
+/// spin forever: every iteration completes a request, loads a segment, waits, or is a retry, and each retry first fails the requests that
+/// are past their deadline.
 /// </para>
 /// </remarks>
 internal sealed class DequeueLoop
 {
-    /// <summary>The most messages in one write. At two operations each, they leave space in the batch for other writes.</summary>
+    /// <summary>
+    /// The maximum number of messages leased in one write. At two operations per message, this leaves space in the commit batch for other
+    /// writes.
+    /// </summary>
     private const int MaxTaken = 90;
 
-    /// <summary>By then four requests for a turn have not helped, so the cause is probably not another consumer.</summary>
+    /// <summary>
+    /// The number of consecutive conflicts after which the loop backs off. By then it has asked the other instances for a turn four times
+    /// without success, so the cause is probably not a competing consumer.
+    /// </summary>
     private const int ConflictsBeforeBackoff = 8;
 
     private const int ConflictsBeforeAsking = 2;
@@ -130,7 +137,8 @@ internal sealed class DequeueLoop
         {
             _window.Seen(queue.Client, queue.Tail, queue.Returns.Stat.Version);
 
-            // The znode keeps the last notice, so the first read, or one after a change of the tail, may return an old one.
+            // The returns znode keeps the last turn notice as its data. Act on the notice only if the znode's version has changed: the
+            // watcher's first read, or a read caused by a change of the tail, may return an old notice.
             bool hasChanged = _watchedVersion is { } version && version != queue.Returns.Stat.Version;
             _watchedVersion = queue.Returns.Stat.Version;
             if (hasChanged && TurnNotice.Parse(queue.Returns.Data.Span) is { } notice)
@@ -288,7 +296,8 @@ internal sealed class DequeueLoop
 
             if (toLoad is { } priority)
             {
-                // Return the messages first. Loading reads a whole segment, and would otherwise add them a second time.
+                // Put the taken messages back into the window first. Loading reads a whole segment, and would otherwise add them a second
+                // time.
                 _window.PutBack(ready);
                 refresh = !await ReadAsync((client, token) => _window.LoadAsync(client, priority, token));
                 isRetry = refresh;
@@ -324,7 +333,8 @@ internal sealed class DequeueLoop
             case LeasingResult.Leased:
                 if (_retry.HasAsked)
                 {
-                    // The window would otherwise take our own notice for messages that another instance has returned.
+                    // This write also wrote a turn notice to the returns znode. Tell the window, which would otherwise conclude from the
+                    // znode's new version that another instance has returned messages.
                     _window.Returned(tail.Tree.Incarnation, [], [], zxid);
                 }
 
@@ -357,7 +367,8 @@ internal sealed class DequeueLoop
         }
         catch (CoordinationException)
         {
-            // A lost request for a turn must not fail the dequeues. A later conflict asks again.
+            // The failure is ignored, because the dequeues do not depend on the request for a turn. The next conflicts send another
+            // request.
         }
     }
 

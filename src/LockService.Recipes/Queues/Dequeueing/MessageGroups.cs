@@ -29,7 +29,9 @@ internal sealed class MessageGroups
     /// <summary>Whether the limit on held-back messages is reached.</summary>
     internal bool IsFull => _count >= MaxWaiting;
 
-    /// <summary>Registers a ready message.</summary>
+    /// <summary>
+    /// Returns whether a ready message may be offered now. If its group is blocked by another message, stores it until the group is free.
+    /// </summary>
     /// <returns>True if the message may be offered now; false if it is held back.</returns>
     internal bool IsNext(ReadyMessage message)
     {

@@ -25,7 +25,10 @@ internal sealed class MessageLeaser(
     /// </summary>
     private const long MaxResponseBytes = 4 * 1024 * 1024;
 
-    /// <summary>Leases the messages. If <paramref name="endsTurn"/> is true, the write also ends the other instances' pause.</summary>
+    /// <summary>
+    /// Leases the messages. If <paramref name="endsTurn"/> is true, the write also carries a <see cref="TurnNotice"/> that lets the other
+    /// instances, which paused at this instance's request, dequeue again.
+    /// </summary>
     /// <returns>The result, and the zxid if the write was committed.</returns>
     internal async Task<(LeasingResult Result, long Zxid)> TryLeaseAsync(VersionedTail tail, List<TakenMessage> taken, bool endsTurn)
     {
@@ -55,7 +58,8 @@ internal sealed class MessageLeaser(
         }
         catch (QuotaExceededException e) when (taken.Exists(message => message.For.Account == e.Account))
         {
-            // The consumers of other accounts stay in the loop and get the messages.
+            // Fail only the requests of the account that exceeded its quota. Requests of other accounts keep waiting and get the messages
+            // in the next attempt.
             taken.FindAll(message => message.For.Account == e.Account).ForEach(message => message.For.TrySetException(e));
             return (LeasingResult.Failed, 0);
         }
@@ -199,13 +203,13 @@ internal sealed class MessageLeaser(
         }
         catch (CoordinationException)
         {
-            // The leases are tracked, so they will expire.
+            // The failure is ignored: the leases are tracked, so the messages return to the queue when the leases expire.
         }
     }
 
     /// <summary>
-    /// Whether a failed request leaves its message undeliverable. With an idempotency key it does not, because a retry receives the same
-    /// lease.
+    /// Whether the message's request has no idempotency key. If such a request fails, the message must be returned to the queue. With a
+    /// key, the message stays leased, because the client's retry receives the same lease.
     /// </summary>
     private static bool HasNoIdempotencyKey(TakenMessage message) => message.For.Record is null;
 

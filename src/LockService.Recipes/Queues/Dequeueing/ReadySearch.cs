@@ -6,7 +6,10 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// <summary>Finds the next segment of a queue that has ready messages, with few reads however many segments lie in between.</summary>
 internal sealed class ReadySearch(QueueReader reader)
 {
-    /// <summary>Up to this many segments are read directly. With more, their sizes are checked first.</summary>
+    /// <summary>
+    /// If the search spans at most this many segments, they are listed directly. Otherwise their child counts are read first, to skip the
+    /// segments without ready messages.
+    /// </summary>
     private const int Few = 2;
 
     /// <summary>The number of segments whose sizes are read together.</summary>

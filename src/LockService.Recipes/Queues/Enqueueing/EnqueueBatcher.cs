@@ -40,7 +40,10 @@ internal sealed class EnqueueBatcher(
     /// <summary>The approximate memory of one request, without its message bodies.</summary>
     private const int RequestOverheadBytes = 3 * 1024;
 
-    /// <summary>The limit on messages in one write. It is half of a commit batch's operations, because some messages need two.</summary>
+    /// <summary>
+    /// The maximum number of messages in one write. It is half of the operations that fit in a commit batch, because some messages need
+    /// more than one operation.
+    /// </summary>
     private const int MaxBatchMessages = 100;
 
     /// <summary>The limit on message bodies in one write. A single larger request gets a write of its own.</summary>

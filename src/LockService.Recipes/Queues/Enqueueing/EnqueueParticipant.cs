@@ -30,7 +30,9 @@ internal sealed class EnqueueParticipant(
 
     internal override ExclusiveAccess? RequestExclusiveAccess() => batcher.RequestExclusiveAccess();
 
-    /// <summary>Declares messages that the transaction may enqueue, so that their capacity is checked when it loads.</summary>
+    /// <summary>
+    /// Declares messages that the transaction may enqueue, so that <see cref="LoadAsync"/> checks whether the queue has capacity for them.
+    /// </summary>
     internal PendingEnqueue Prepare(IReadOnlyList<NewMessage> messages)
     {
         var call = new PendingEnqueue(messages, default, record: null);

@@ -14,19 +14,24 @@ internal sealed class PendingEnqueue(IReadOnlyList<NewMessage> messages, Deadlin
 
     internal IdempotencyRecord? Record => record;
 
-    /// <summary>To whom the messages are charged.</summary>
+    /// <summary>The quota account that is charged for the messages; null for none.</summary>
     internal string? Account { get; } = StoreAccount.CurrentId;
 
     /// <summary>The ids that the messages get if the current attempt commits.</summary>
     internal IReadOnlyList<string> Ids { get; set; } = [];
 
-    /// <summary>For each duplicate, by its index, the id of the earlier message.</summary>
+    /// <summary>
+    /// Maps the index of each duplicate in <see cref="Messages"/> to the id of the earlier message with the same deduplication key.
+    /// </summary>
     internal Dictionary<int, string> Duplicates { get; } = [];
 
     /// <summary>The number of messages that are not duplicates.</summary>
     internal int NewMessages => messages.Count - Duplicates.Count;
 
-    /// <summary>For each message whose deduplication key exists but has expired, by its index, the version of the key's znode.</summary>
+    /// <summary>
+    /// Maps the index of a message in <see cref="Messages"/> to the version of its deduplication key's znode, if that znode exists but has
+    /// expired. The write then overwrites the znode instead of creating it.
+    /// </summary>
     internal Dictionary<int, int> Outdated { get; } = [];
 
     /// <summary>The total size of the bodies.</summary>

@@ -15,7 +15,10 @@ namespace LockService.Recipes.Queues.Enqueueing;
 /// </remarks>
 internal sealed class QueueCapacity(CachedQueue queue, TtlTimers ttls, StoreReader store, BatchedReads reads, TimeProvider clock)
 {
-    /// <summary>How often the count is repeated because of concurrent enqueues, before the last count is accepted as it is.</summary>
+    /// <summary>
+    /// The maximum number of attempts to count the messages while concurrent enqueues keep changing the tail. The last attempt's count is
+    /// used even if the tail changed again.
+    /// </summary>
     private const int MaxCounts = 5;
 
     private VersionedTail? _countedAt;

@@ -23,10 +23,10 @@ internal sealed class DelayTimers : IAsyncDisposable
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Bounds the writes that a client's request can queue behind when many delays end together.</summary>
+    /// <summary>The maximum number of elapsed delays processed at once, so that a burst of them does not hold up client writes.</summary>
     private const int MaxConcurrentEnds = 100;
 
-    /// <summary>The number of timers below which they are never pruned.</summary>
+    /// <summary>The minimum number of timers at which obsolete timers are pruned.</summary>
     private const int MinTimersToPrune = 1_000;
 
     /// <summary>The number of znodes to read in one request.</summary>
@@ -42,7 +42,7 @@ internal sealed class DelayTimers : IAsyncDisposable
     private readonly Alarm _alarm;
     private readonly FairWorkQueue<ElapsedDelay> _elapsed;
 
-    /// <summary>The number of timers that triggers the next pruning; the maximum value while one is running.</summary>
+    /// <summary>The number of timers that triggers the next pruning; <see cref="int.MaxValue"/> while a pruning is running.</summary>
     private int _pruneAt = MinTimersToPrune;
 
     public DelayTimers(StoreReader store, BatchedReads reads, TimeProvider clock, ILogger<DelayTimers> logger)
@@ -93,7 +93,8 @@ internal sealed class DelayTimers : IAsyncDisposable
     {
         while (TakeDue(now) is { } due)
         {
-            // Grouped by the parent znode, so that one queue's backlog does not delay the messages of other queues.
+            // The work queue alternates between parent znodes (segments), so that a burst of elapsed delays in one queue does not hold up
+            // other queues.
             _elapsed.Enqueue(due.Path[..due.Path.LastIndexOf('/')], new ElapsedDelay(due.Path, due.Version));
         }
 

@@ -23,15 +23,19 @@ namespace LockService.Recipes.Queues.Expiry;
 /// </remarks>
 internal sealed class TtlTimers : IAsyncDisposable
 {
-    /// <summary>Bounds the memory. Further segments are left to the sweep.</summary>
+    /// <summary>
+    /// The maximum number of timers, which bounds the memory. Expired messages in segments without a timer are deleted by the sweep.
+    /// </summary>
     private const int MaxTimers = 100_000;
 
     private const int MaxConcurrentSegments = 4;
 
-    /// <summary>Lets messages that expire at almost the same time share one read of their segment.</summary>
+    /// <summary>
+    /// The minimum delay of a timer, so that messages that expire at almost the same time share one read of their segment.
+    /// </summary>
     private static readonly TimeSpan s_minDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Limits how often a segment is read while its messages expire one after another.</summary>
+    /// <summary>The minimum time between two passes over a segment whose messages expire one after another.</summary>
     private static readonly TimeSpan s_minRepeatDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A timer fires after this time at the latest, so that timers of emptied segments do not accumulate.</summary>
@@ -49,7 +53,10 @@ internal sealed class TtlTimers : IAsyncDisposable
     /// <summary>The local timestamp at which each segment is due. A segment stays here until its read begins.</summary>
     private readonly Dictionary<TrackedSegment, long> _dueAt = [];
 
-    /// <summary>An entry whose timestamp differs from <see cref="_dueAt"/> was superseded by an earlier one, and is ignored.</summary>
+    /// <summary>
+    /// The segments, ordered by due timestamp. An entry whose timestamp differs from the segment's value in <see cref="_dueAt"/> was
+    /// superseded by an earlier timer, and is ignored.
+    /// </summary>
     private readonly PriorityQueue<TrackedSegment, long> _timers = new();
 
     public TtlTimers(SharedClock time, TimeProvider clock, ILogger<TtlTimers> logger)

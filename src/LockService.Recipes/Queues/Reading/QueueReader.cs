@@ -118,7 +118,8 @@ internal sealed class QueueReader(BatchedReads reads, ZooKeeperClient client, Qu
                 return last;
             }
 
-            // A priority change gives the message a new id. Follow it, and repeat in case it changes again between the reads.
+            // The message is not stored under this id, but a priority change may have given it a new one. Read the current id from the
+            // forwarding znode and check again, until the id stops changing.
             NodeData? node = (
                 await reads.GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellationToken)
             )[0];

@@ -36,6 +36,6 @@ internal readonly record struct DeliveryId(string Secret, string Incarnation, Me
 
     internal string ToLeaseId() => $"{Secret}-{Incarnation}-{Message}";
 
-    /// <summary>Hides the secret from logs.</summary>
+    /// <summary>Returns only the message id, so that the lease's secret never appears in logs.</summary>
     public override string ToString() => MessageId(Incarnation, Message);
 }

@@ -155,7 +155,7 @@ internal sealed record DeliveryRecord
     /// <summary>Parses a delivery znode's data; null if it is invalid.</summary>
     internal static DeliveryRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, DeliveryRecordJson.Default.DeliveryRecord);
 
-    /// <summary>Hides the secret from logs.</summary>
+    /// <summary>Returns the delivery count and state only, so that the lease's secret never appears in logs.</summary>
     public override string ToString() => $"delivery {DeliveryCount}, {State}";
 }
 

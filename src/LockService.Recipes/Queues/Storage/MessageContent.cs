@@ -12,7 +12,7 @@ namespace LockService.Recipes.Queues.Storage;
 /// <param name="Body">The body.</param>
 /// <param name="EnqueuedAtMs">When the message was enqueued, by a server's wall clock; for display only.</param>
 /// <param name="GroupId">The message's group; null if it has none.</param>
-/// <param name="ScheduledAt">The time of the run that enqueued the message; null if no schedule did.</param>
+/// <param name="ScheduledAt">The time of the schedule run that enqueued the message; null if a client enqueued it.</param>
 internal sealed record MessageContent(ReadOnlyMemory<byte> Body, long EnqueuedAtMs, string? GroupId, DateTimeOffset? ScheduledAt)
 {
     private const byte EndOfLine = (byte)'\n';

@@ -24,8 +24,9 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     private const int NonceLength = 8;
 
     /// <summary>
-    /// A random value chosen by the write that created the message. Restoring a backup takes the queue's numbers back. Without the nonce,
-    /// a new message would then get the id of a lost one, and a consumer that deduplicates by id would drop it.
+    /// A random value chosen by the write that created the message. Restoring a backup resets the queue's next message numbers to earlier
+    /// values. Without the nonce, a new message would then get the id of a message that the restore lost, and a consumer that deduplicates
+    /// by id would drop the new message.
     /// </summary>
     internal uint Nonce { get; init; }
 
@@ -91,7 +92,7 @@ internal readonly record struct SegmentName(int Priority, long Index)
     /// <summary>The first message number after the segment.</summary>
     internal long End => (Index + 1) * Size;
 
-    /// <summary>Null if it is not the name of a segment, which is spelled like a message name without the nonce.</summary>
+    /// <summary>Parses a segment's znode name, <c>priority-index</c>; null if it is malformed.</summary>
     internal static SegmentName? Parse(string text) =>
         MessageName.Parse($"00000000-{text}") is { ExpiresAt: 0, Group: null } parsed
             ? new SegmentName(parsed.Priority, parsed.Number)

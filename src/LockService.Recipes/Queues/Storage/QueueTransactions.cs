@@ -14,7 +14,10 @@ namespace LockService.Recipes.Queues.Storage;
 /// </remarks>
 internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter writer)
 {
-    /// <summary>Runs a change that writes the tail. It pauses this instance's enqueues, to which it would otherwise lose every race.</summary>
+    /// <summary>
+    /// Runs a change that writes the queue's tail. This instance's enqueues are paused meanwhile, because they write the tail too and could
+    /// starve the change with version conflicts.
+    /// </summary>
     /// <returns>The result of the last plan.</returns>
     internal Task<T> ChangeTailAsync<T>(
         LocalQueue queue,

@@ -35,7 +35,7 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// </summary>
     internal string Returns => $"{Backlog}/returns";
 
-    /// <summary>See <see cref="Deduplication"/>.</summary>
+    /// <summary>The parent znode of the queue's deduplication keys; see <see cref="Deduplication"/>.</summary>
     internal string Keys => $"{Backlog}/keys";
 
     /// <summary>The parent of the znodes of blocked groups. It is created with the first one.</summary>
@@ -72,7 +72,8 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
             QueueTree tree = pointer with { Incarnation = System.Text.Encoding.ASCII.GetString(incarnation.Data.Span) };
             if (tree == withoutTail)
             {
-                // The service deletes the pointer and the tail in one transaction, so the same pointer cannot outlive its tail.
+                // A second read found the same incarnation without a tail. The service deletes the pointer and the tail in one transaction,
+                // so this is not a race: the tail was deleted by bypassing the service.
                 throw tree.Damaged(tree.Tail);
             }
 

@@ -16,7 +16,9 @@ namespace LockService.Recipes.Queues.Storage;
 /// </remarks>
 internal sealed class QueueWriter(CommitPipelines pipelines)
 {
-    /// <summary>Bounds the cache. A forgotten directory costs one failed write.</summary>
+    /// <summary>
+    /// The number of cached directories at which the cache is cleared. Each forgotten directory costs at most one failed write.
+    /// </summary>
     private const int MaxKnown = 20_000;
 
     /// <summary>
@@ -83,7 +85,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines)
     {
         if (before is not null)
         {
-            // The tail has a fixed set of fields, so an update is never growth.
+            // The tail has a fixed set of fields, so report its size as unchanged. The quotas then never count the update as growth.
             byte[] data = after.ToBytes();
             write.SetData(tree.Tail, data, before.Version, previousBytes: data.Length);
             return new VersionedTail(tree, before.Version + 1, after);

@@ -24,7 +24,7 @@ internal sealed class Alarm : IAsyncDisposable
 
     /// <param name="clock">The source of time.</param>
     /// <param name="pause">The minimum interval between runs, so that work that is due at almost the same time shares one run.</param>
-    /// <param name="work">Receives the current timestamp and returns that of the next run; null if nothing is due.</param>
+    /// <param name="work">The callback. Receives the current timestamp and returns that of the next run, or null for none.</param>
     /// <param name="failed">Receives the description of an exception from the callback; null to ignore exceptions.</param>
     internal Alarm(TimeProvider clock, TimeSpan pause, Func<long, long?> work, Action<string>? failed = null)
     {

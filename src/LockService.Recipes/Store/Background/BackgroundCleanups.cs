@@ -7,8 +7,8 @@ namespace LockService.Recipes.Store.Background;
 /// or it would be granted a lease that no client uses. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A cleanup that fails for <see cref="RetryLimit"/> although ZooKeeper is connected is abandoned with a warning. An outage restarts that
-/// time: the session can survive an outage of the whole ensemble, and its waiters must still be removed afterwards.
+/// A cleanup that keeps failing for the duration of <see cref="RetryLimit"/> although ZooKeeper is connected is abandoned with a warning.
+/// An outage restarts that time: the session can survive an outage of the whole ensemble, and its waiters must still be removed afterwards.
 /// </remarks>
 internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimeProvider clock, ILogger<BackgroundCleanups> logger)
     : IAsyncDisposable
@@ -58,7 +58,7 @@ internal sealed partial class BackgroundCleanups(Func<bool> isConnected, TimePro
                 }
                 catch (WrongKindException)
                 {
-                    // The znode is unreadable, so it lists nothing to clean up, and no retry can succeed.
+                    // The znode's data cannot be parsed, so it names no lease or waiter to clean up, and no retry can succeed.
                     onAbandoned?.Invoke();
                     return;
                 }

@@ -63,8 +63,8 @@ internal abstract class BatchingQueue<T>(long capacity)
     }
 
     /// <summary>
-    /// Queues for exclusive access, which lets a transaction change the resource itself. No batch runs while the access is held; new
-    /// requests accumulate.
+    /// Queues a request for exclusive access, so that a transaction can write the resource directly instead of through a batch. No batch
+    /// runs while the access is held; new requests accumulate.
     /// </summary>
     /// <returns>The access, which must be disposed whether or not it was granted.</returns>
     internal ExclusiveAccess RequestExclusiveAccess()
@@ -124,7 +124,7 @@ internal abstract class BatchingQueue<T>(long capacity)
 
     private async Task RunAsync()
     {
-        // The loop inherits the context of the request that started it, but serves the requests of other accounts too.
+        // Clear the quota account that the loop inherited from the request that started it, because the loop serves other accounts too.
         StoreAccount.Current = null;
         while (TakeBatch(out ExclusiveAccess? access))
         {
@@ -146,6 +146,7 @@ internal abstract class BatchingQueue<T>(long capacity)
         }
     }
 
+    /// <summary>Takes the next batch or, if a request for exclusive access is first in the queue, that request.</summary>
     /// <returns>False if there is nothing to do.</returns>
     private bool TakeBatch(out ExclusiveAccess? access)
     {

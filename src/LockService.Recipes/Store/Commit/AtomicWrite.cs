@@ -15,7 +15,8 @@ internal sealed class AtomicWrite(string resource, string? account)
     private const int OverheadBytes = 64;
 
     /// <summary>
-    /// The size assumed for the data that a <c>setData</c> replaces, so that updates of small values pass in a full store.
+    /// The minimum size that the quotas assume for the data that a <c>setData</c> replaces. An update of up to this size therefore never
+    /// counts as growth, and is accepted even in a full store.
     /// </summary>
     internal const int AssumedPreviousBytes = 256;
 
@@ -68,13 +69,15 @@ internal sealed class AtomicWrite(string resource, string? account)
     internal ChargeScope ChargeAs(QuotaClass quotaClass) => ChargeTo(_charge.Account, quotaClass);
 
     /// <summary>
-    /// Subjects client data to the quotas although it is part of an exempt operation, such as a new waiter in a rewritten wait queue.
+    /// Declares that an operation which is exempt from the quotas contains new client data, so that the quotas check that data anyway. An
+    /// example is a new waiter in a wait queue that is rewritten as a whole.
     /// </summary>
     internal void DeclareEmbedded(QuotaCharge charge, int bytes, int previousBytes = 0) =>
         (_embedded ??= []).Add(new EmbeddedData(charge, bytes, previousBytes));
 
     /// <summary>
-    /// Whether an operation leaves data in the store. A znode that the very next operation deletes is only a check or a signal.
+    /// Whether the operation at this index leaves data in the store: true for a create or a setData, unless the next operation deletes the
+    /// same znode. Such a pair serves only to check that a znode is absent or to trigger a watch.
     /// </summary>
     internal bool StoresData(int index) =>
         _operations[index] is WriteOperation.Create or WriteOperation.SetData
@@ -114,7 +117,7 @@ internal sealed class AtomicWrite(string resource, string? account)
         return version == -1 ? Check(path, 0) : this;
     }
 
-    /// <summary>Adds an unconditional write of a znode (empty by default), which triggers its watches and increments its version.</summary>
+    /// <summary>Adds an unconditional setData (with empty data by default), which triggers watches and increments the version.</summary>
     internal AtomicWrite Touch(string path, ReadOnlyMemory<byte> data = default, int previousBytes = 0) =>
         Add(new WriteOperation.SetData(path, data, -1) { PreviousBytes = Math.Max(previousBytes, AssumedPreviousBytes) });
 
@@ -152,7 +155,7 @@ internal sealed class AtomicWrite(string resource, string? account)
         return this;
     }
 
-    /// <summary>Restores the previous account and quota class.</summary>
+    /// <summary>When disposed, restores the account and the quota class that applied before <see cref="ChargeTo"/>.</summary>
     internal readonly struct ChargeScope(AtomicWrite write, QuotaCharge previous) : IDisposable
     {
         public void Dispose() => write._charge = previous;

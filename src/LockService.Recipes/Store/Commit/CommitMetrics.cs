@@ -23,7 +23,8 @@ internal sealed class CommitMetrics : IDisposable
             "Writes that wait for a batch"
         );
 
-        // Observable counters report 0 from the start. An alert detects the first increase only if the series already existed.
+        // These counters are observable so that they report 0 from the start. An ordinary counter has no series until its first increment,
+        // so an alert on an increase would miss that increment.
         Meter.CreateObservableCounter(
             "lockservice.commit.resends",
             () => Sum(pipeline => pipeline.Resends),
@@ -150,7 +151,9 @@ internal enum WriteFailure
     /// <summary>ZooKeeper rejected one of its operations, usually with a version conflict.</summary>
     Rejected,
 
-    /// <summary>The write was not sent before its deadline.</summary>
+    /// <summary>
+    /// The write was certainly not applied, for example because the queue was full or the deadline passed before it was sent.
+    /// </summary>
     Unavailable,
 
     /// <summary>The write's outcome was still unknown at its deadline.</summary>

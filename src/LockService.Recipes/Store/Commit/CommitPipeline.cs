@@ -16,7 +16,7 @@ namespace LockService.Recipes.Store.Commit;
 /// <remarks>
 /// <para>
 /// After a connection loss the client cannot know whether ZooKeeper applied a transaction, and a blind resend could increment a counter
-/// twice. So every batch starts with a conditional write to the pipeline's own sequence znode (<see cref="SequenceZnode"/>). All attempts at
+/// twice. So every batch starts with a conditional write to the pipeline's sequence znode (<see cref="SequenceZnode"/>). All attempts at
 /// one batch expect the same version, which lets at most one of them succeed. The znode is persistent, so this also holds across sessions.
 /// </para>
 /// <list type="number">
@@ -24,7 +24,10 @@ namespace LockService.Recipes.Store.Commit;
 /// <item>The batch is sent as <c>multi[setData(sequence znode, attempt number, expected version), writes...]</c>.</item>
 /// <item>If one write fails, for example with a version conflict, its caller gets that error and the rest are sent again without it.</item>
 /// <item>If the connection or the session is lost, Polly resends the batch once the client has reconnected.</item>
-/// <item>If the resend fails on the sequence znode, an earlier attempt was applied. The znode's data says which, and its mzxid when.</item>
+/// <item>
+/// If the resend fails on the sequence znode, an earlier attempt was applied. The znode's data identifies that attempt, and its mzxid is
+/// the zxid of the commit.
+/// </item>
 /// </list>
 /// <para>
 /// One background loop owns the batch and the sequence znode, and only one batch is in flight. Callers and the deadline timer run on other
@@ -146,7 +149,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
     }
 
     /// <summary>
-    /// Fails overdue writes. It keeps running while a batch is in flight, which is the only time that writes can be waiting.
+    /// Fails the writes whose deadline has passed. Returns the current time to schedule another check while a batch is in flight, and
+    /// otherwise null, because writes wait in the queue only behind a batch.
     /// </summary>
     private long? Expire(long now)
     {
@@ -188,7 +192,7 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
         _inFlight = null;
     }
 
-    /// <summary>Sends a batch until the outcome of all its writes is known.</summary>
+    /// <summary>Settles a batch: sends it, and resends it as often as necessary, until the outcome of all its writes is known.</summary>
     private async Task SettleAsync(Batch batch)
     {
         using Activity? activity = Tracing.StartShared("transaction", batch.DequeueActivities());
@@ -200,7 +204,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
     }
 
     /// <summary>
-    /// One Polly attempt. A <see cref="ZooKeeperException"/> that escapes makes Polly back off and call it again (step 4).
+    /// Sends the batch on the current session until the batch needs no further attempt. This is the callback that Polly retries: if it
+    /// throws a <see cref="ZooKeeperException"/>, Polly backs off and calls it again (step 4 in the class remarks).
     /// </summary>
     private async ValueTask SendOnCurrentSessionAsync(Batch batch, CancellationToken cancellationToken)
     {
@@ -210,13 +215,15 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
             bool isSettled = false;
             while (!isSettled)
             {
-                // Bounded: a round that does not settle the batch removes a write from it, or replaces a deleted sequence znode.
+                // The loop terminates, because each call that returns false has removed a write from the batch or replaced a lost sequence
+                // znode.
                 isSettled = await SendAsync(client, batch, cancellationToken);
             }
         }
         catch (ZooKeeperException e) when (batch.IsOpen || RetryPipelines.IsTransient(e))
         {
-            // While an attempt's outcome is unknown, even a permanent error is retried: giving up would lose the znode's version.
+            // Rethrow, so that Polly retries. While an earlier attempt's outcome is unknown, even a permanent error is retried: if the
+            // pipeline gave up, it would not know which version of the sequence znode the next batch must expect.
             Log.Retried(_logger, e.Message);
             throw;
         }
@@ -226,8 +233,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends one transaction (step 2) and applies its result.</summary>
-    /// <returns>Whether the batch is settled.</returns>
+    /// <summary>Sends the batch as one <c>multi</c> and handles the reply (step 2 in the class remarks).</summary>
+    /// <returns>True if the batch needs no further attempt; false if its remaining writes must be sent again.</returns>
     private async Task<bool> SendAsync(ZooKeeperClient client, Batch batch, CancellationToken cancellationToken)
     {
         await _sequence.EnsureAsync(client, cancellationToken);
@@ -266,7 +273,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
 
         if (result.FailedIndex > 0)
         {
-            // Step 3. ZooKeeper names only the first failed operation, so prefetched versions identify further conflicts.
+            // One of the writes failed, so remove it from the batch (step 3 in the class remarks). ZooKeeper reports only the first failed
+            // operation, so use the prefetched znode versions, if any, to remove the other conflicting writes too.
             (PendingWrite write, int index) = attempt.OwnerOf(result.FailedIndex);
             batch.Reject(write, CommitResult.Rejected(write.Write, result.Error, index));
             foreach ((PendingWrite outdated, CommitResult rejection) in states is null ? [] : await states.FindConflictsAsync(write))
@@ -283,7 +291,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
             return true;
         }
 
-        // Only this pipeline writes its sequence znode, so the znode was deleted or ZooKeeper's data was replaced.
+        // The write to the sequence znode failed, although no earlier attempt can have been applied. Only this pipeline writes that znode,
+        // so it must have been deleted, or ZooKeeper's data was replaced.
         Log.SequenceZnodeLost(_logger, result.Error);
         _sequence.Replace();
         batch.NothingDone();
@@ -319,7 +328,8 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
     }
 
     /// <summary>
-    /// Step 5: reads from the sequence znode which earlier attempt was applied, and completes the batch with that outcome.
+    /// Reads from the sequence znode which earlier attempt was applied, and completes the batch with that attempt's outcome (step 5 in the
+    /// class remarks).
     /// </summary>
     private async Task CompleteAppliedAttemptAsync(ZooKeeperClient client, Batch batch, CancellationToken cancellationToken)
     {

@@ -14,8 +14,8 @@ namespace LockService.Recipes.Store.Commit;
 internal sealed class CommitPipelines : IAsyncDisposable
 {
     /// <summary>
-    /// The number of extra pipelines. In a single one, each conflict would delay all other writes by a round trip and make them more likely
-    /// to conflict too. An unused pipeline creates no znode.
+    /// The number of extra pipelines for contended resources. If these resources shared one pipeline, each conflict would delay the writes
+    /// of all of them by a round trip, and make those writes more likely to conflict too. An unused pipeline creates no znode.
     /// </summary>
     private const int ContendedPipelines = 32;
 
@@ -89,7 +89,8 @@ internal sealed class CommitPipelines : IAsyncDisposable
     /// <exception cref="QuotaExceededException">The write exceeds a quota and was not applied.</exception>
     internal async Task<CommitResult> CommitAsync(AtomicWrite write, Deadline deadline, CancellationToken cancellationToken)
     {
-        // An idle pipeline would send the write before its timer notices the deadline. This check bounds every loop that retries a write.
+        // Check the deadline here, because an idle pipeline sends a write at once, before its timer could notice that the deadline has
+        // passed. Every loop that retries a write relies on this check to end.
         if (deadline.HasPassed(_clock))
         {
             throw StoreUnavailableException.Overtaken();

@@ -4,8 +4,8 @@ namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
 /// Finds all conflicting writes of a failed batch in one round trip. ZooKeeper reports only the first failed operation of a <c>multi</c>,
-/// so each further conflict would otherwise cost the batch another attempt. This class reads the affected znodes right behind the batch and
-/// predicts which other writes would fail.
+/// so each further conflict would otherwise cost the batch another attempt. This class sends reads of the affected znodes right after the
+/// batch, without waiting for its reply, and predicts which other writes would fail.
 /// </summary>
 /// <remarks>
 /// A write is rejected here only with the error that ZooKeeper would have returned at the time of the read. If the read is inconclusive,

@@ -25,7 +25,7 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
     /// <summary>The queueing span in the caller's trace; null if the trace is not sampled.</summary>
     internal Activity? Activity { get; init; }
 
-    /// <summary>Is notified of the commit; null if the usage is not counted.</summary>
+    /// <summary>The quota callbacks, which count the write's usage when it commits; null if the usage is not counted.</summary>
     internal WriteAdmission? Admission { get; init; }
 
     internal Task<CommitResult> Result => _result.Task;
@@ -40,7 +40,10 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
         return Volatile.Read(ref _phase) == Sent && !IsCompleted;
     }
 
-    /// <summary>Records that no attempt so far was applied, so that a timeout can again be reported as not applied.</summary>
+    /// <summary>
+    /// Moves the write from sent back to waiting, once it is certain that no attempt was applied. If the deadline then passes, the caller
+    /// is told that the write was not applied, instead of that its outcome is unknown.
+    /// </summary>
     internal void BackToWaiting() => Interlocked.CompareExchange(ref _phase, Waiting, Sent);
 
     /// <summary>Fails the write if its deadline has passed: as not applied if it can be withdrawn, and otherwise as unknown.</summary>

@@ -17,7 +17,10 @@ internal enum QuotaClass
     /// <summary>A new lease or waiter. Leases have headroom above <see cref="Data"/>, so that locks work when the store is full.</summary>
     Lease,
 
-    /// <summary>Growth needed to use existing data, such as the first delivery of a message. It may use the reserve.</summary>
+    /// <summary>
+    /// Growth that is needed to use data that is already stored, such as the first delivery of a message. It may also use
+    /// <c>StoreLimits.ReserveBytes</c>, the extra capacity above the limit for leases.
+    /// </summary>
     Existing,
 
     /// <summary>Renews, hands over or ends something that was admitted earlier. Never rejected.</summary>

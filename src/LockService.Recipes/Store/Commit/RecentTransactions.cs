@@ -5,8 +5,8 @@ namespace LockService.Recipes.Store.Commit;
 /// <summary>Bounds the memory that this instance's transactions occupy in ZooKeeper's commit log cache. Thread-safe.</summary>
 /// <remarks>
 /// Every server keeps its last 500 transactions in memory, in several copies, to catch up lagging followers. Large writes can therefore
-/// exhaust the heap even if their data is deleted at once. Before the allowance is exceeded, this class evicts them by sending 500 tiny
-/// transactions. A workload of small writes never triggers that.
+/// exhaust the heap even if their data is deleted at once. Before the allowance is exceeded, this class pushes the large transactions out
+/// of the cache by sending 500 tiny transactions. A workload of small writes never triggers that.
 /// </remarks>
 /// <param name="allowance">Returns the number of bytes that the cached transactions may occupy.</param>
 internal sealed class RecentTransactions(Func<long> allowance)
@@ -17,7 +17,10 @@ internal sealed class RecentTransactions(Func<long> allowance)
     private readonly Lock _gate = new();
     private readonly Queue<(long Zxid, long Bytes)> _committed = new();
 
-    /// <summary>Bytes sent since the last known commit. They are counted with the next commit, because failed transactions are cached too.</summary>
+    /// <summary>
+    /// The bytes sent since the last known commit. They include failed transactions, which ZooKeeper caches too but whose zxids are unknown
+    /// here, so all these bytes are recorded under the zxid of the next commit.
+    /// </summary>
     private long _bytesSinceCommit;
     private long _bytes;
     private Task _eviction = Task.CompletedTask;

@@ -1,9 +1,9 @@
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// Dates transactions without synchronized clocks. Zxids are totally ordered: if a transaction's zxid is higher than that of one of ours,
-/// it happened after we sent ours. That send time is a safe lower bound, for example for the start of a lease that another instance
-/// granted. Thread-safe.
+/// Finds a lower bound for the time of any transaction, without synchronized clocks. Zxids are totally ordered: if a transaction's zxid is
+/// higher than that of one of ours, it happened after we sent ours. That send time is a safe lower bound, for example for the start of a
+/// lease that another instance granted. Thread-safe.
 /// </summary>
 internal sealed class SendTimes
 {

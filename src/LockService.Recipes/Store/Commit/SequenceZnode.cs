@@ -5,8 +5,9 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// The persistent znode that every batch of a commit pipeline writes first. Its version shows whether a batch was applied, its data which
-/// attempt it was, and its mzxid the zxid of that attempt. Only the pipeline's loop uses it.
+/// The persistent znode that every batch of a commit pipeline writes as its first operation (not a ZooKeeper sequential znode). Its version
+/// shows whether a batch was applied, its data is the number of the attempt that was applied, and its mzxid is the zxid of that attempt.
+/// Only the pipeline's loop uses this object.
 /// </summary>
 /// <param name="pathPrefix">The path without the generation: <c>&lt;root&gt;/commit/&lt;instance&gt;-&lt;pipeline number&gt;</c>.</param>
 /// <param name="maxVersion">The version at which the znode is replaced by a new one.</param>

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Store.Commit;
 /// <remarks>
 /// An instance that is missing from the registry may only be disconnected, and may still need its sequence znode to learn the outcome of a
 /// batch. So a znode is deleted only after this instance has seen it unchanged for <see cref="CoordinationOptions.IdempotencyRetention"/>.
-/// If its owner returns after that, the pipeline reports the open batch as unknown and continues with a new znode.
+/// If its owner reconnects after that, the pipeline reports the outcome of its unfinished batch as unknown and continues with a new znode.
 /// </remarks>
 internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipelines, CoordinationOptions options, TimeProvider clock)
 {
@@ -20,7 +20,8 @@ internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipe
     /// <summary>Runs one sweep. Calls must not overlap.</summary>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
-        // List the znodes first, so that an instance that has just created one has had time to register.
+        // List the sequence znodes before the instances. In the opposite order, the znode of an instance that started between the two reads
+        // would look like an orphan.
         IReadOnlyList<string> sequences = await store.GetNamesAsync(_parent, cancellationToken);
         HashSet<string> instances = [.. await store.GetNamesAsync(InstanceRegistry.PathOf(options.Root), cancellationToken)];
         IEnumerable<string> orphans = sequences.Where(name => !instances.Contains(SequenceZnode.InstanceOf(name)));
@@ -48,7 +49,8 @@ internal sealed class SequenceZnodeSweep(StoreReader store, CommitPipelines pipe
 
             if (write.Operations.Count > 0)
             {
-                // After a version conflict, the next sweep tries the other znodes again.
+                // The result is ignored on purpose. If one of these znodes has changed or been deleted since the read, the whole write
+                // fails and deletes nothing. The next sweep then deletes the znodes that are still unchanged.
                 await pipelines.CommitAsync(write, cancellationToken);
             }
         }

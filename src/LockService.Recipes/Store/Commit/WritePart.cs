@@ -3,8 +3,9 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// Operations that are attached to a recipe's write, such as an idempotency record. They commit with the write or make it fail, and the
-/// part records which happened, so the recipe need not know about them.
+/// Operations that are attached to a recipe's write, such as the creation of an idempotency record. They commit together with the write, or
+/// one of them fails and causes the write to be rejected. This object records that result, so the recipe does not have to interpret the
+/// failure of operations that are not its own.
 /// </summary>
 internal abstract class WritePart
 {
@@ -20,6 +21,9 @@ internal abstract class WritePart
     /// <summary>Records that the write committed, or failed because of this part.</summary>
     internal void Complete(CommitResult result) => (IsDone, Rejection, Zxid) = (result.Committed, result.Error, result.Zxid);
 
-    /// <summary>Clears the result after the write has undone the part, so that it can be added to another write.</summary>
+    /// <summary>
+    /// Marks the part as not committed, so that it can be added to another write. Call this if the write that committed the part also undid
+    /// it, for example by deleting the idempotency record again.
+    /// </summary>
     internal void Reset() => (IsDone, Zxid) = (false, 0);
 }

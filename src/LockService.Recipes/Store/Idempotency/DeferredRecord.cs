@@ -21,7 +21,10 @@ internal sealed record DeferredRecord(string Name, string Fingerprint, int Reten
         write.Create(PathIn(root), data, CreateMode.Persistent);
     }
 
-    /// <summary>Makes a write fail if the record exists. ZooKeeper has no such check, so the znode is created and deleted again.</summary>
+    /// <summary>
+    /// Adds operations that make a write fail if the record exists. ZooKeeper cannot check that a znode is absent, so the write creates the
+    /// record's znode and deletes it again.
+    /// </summary>
     internal void AddAbsenceCheck(AtomicWrite write, string root) =>
         write.Create(PathIn(root), default, CreateMode.Persistent).Delete(PathIn(root), -1);
 

@@ -32,7 +32,10 @@ internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, 
     /// <summary>The number of requests with a key that this instance serves at once.</summary>
     private const int MaxInFlight = 20_000;
 
-    /// <summary>How long a retry waits for the original request, which ends as soon as the server notices its broken connection.</summary>
+    /// <summary>
+    /// How long a retry waits for the original request with the same key to finish. If the client's connection broke, the original request
+    /// ends as soon as the HTTP server notices that.
+    /// </summary>
     private static readonly TimeSpan s_duplicateWait = TimeSpan.FromSeconds(1);
 
     private readonly string _parent = PathOf(options.Root);
@@ -83,7 +86,10 @@ internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, 
         }
     }
 
-    /// <summary>Whether the failure is a verdict on the request, as opposed to a problem of the service.</summary>
+    /// <summary>
+    /// Whether the exception means that the request was evaluated and rejected, so that a duplicate's effect may be the cause. False for
+    /// failures of the service, and for a key that was used for a different request.
+    /// </summary>
     private static bool IsRejection(CoordinationException failure) =>
         failure is not (StoreUnavailableException or EffectUnknownException or DrainingException or IdempotencyMismatchException);
 
@@ -145,7 +151,8 @@ internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, 
         T result = await attempt(record, deadline);
         if (record.Collided)
         {
-            // The shard may be missing because ZooKeeper's data was replaced.
+            // The failure may mean that the shard is missing, because ZooKeeper's data was replaced. Forget the shard, so that the next
+            // attempt creates it if necessary.
             _knownShards.TryRemove(record.ShardPath, out _);
         }
 
@@ -163,11 +170,17 @@ internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, 
             RenewIfPassed(deadline)
         );
 
-    /// <summary>A request that has waited for a lock or a message has outlived its first deadline, and gets a new one.</summary>
+    /// <summary>
+    /// Returns the given deadline, or a new one if it has passed. A request that has waited for a lock or a message can outlive its first
+    /// deadline, and still needs time to read or replay its record.
+    /// </summary>
     private Deadline RenewIfPassed(Deadline deadline) =>
         deadline.HasPassed(clock) ? Deadline.After(options.StoreDeadline, clock) : deadline;
 
-    /// <summary>Step 1.</summary>
+    /// <summary>
+    /// Registers a key as in flight on this instance. If a request with the same key is already in flight, waits briefly for it to finish,
+    /// and throws if it does not (step 1 in the class remarks).
+    /// </summary>
     private async Task EnterAsync(string digest)
     {
         if (Interlocked.Increment(ref _count) > MaxInFlight)
@@ -186,7 +199,7 @@ internal sealed class IdempotentRequests(StoreReader store, StoreQuotas quotas, 
                 throw new IdempotencyInProgressException();
             }
 
-            // Timers round down to whole milliseconds. Without the extra one, the last fraction would be a busy loop.
+            // Timers round down to whole milliseconds. Add 1 ms, so that the loop does not spin just before the deadline.
             Task original = _inFlight.GetValueOrDefault(digest)?.Task ?? Task.CompletedTask;
             await original
                 .WaitAsync(deadline.Remaining(clock) + TimeSpan.FromMilliseconds(1), clock)

@@ -41,7 +41,7 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
 
     /// <summary>Brings the index up to date.</summary>
     /// <param name="shardNames">The shards that exist.</param>
-    /// <param name="claim">The version that the parent znode must have.</param>
+    /// <param name="claim">The parent znode's version after this sweeper's last write. The refresh fails on any other version.</param>
     /// <param name="cancellationToken">Stops the refresh.</param>
     /// <returns>A zxid up to which the index contains all records.</returns>
     /// <exception cref="StoreUnavailableException">A read failed, or the parent has another version.</exception>
@@ -178,7 +178,8 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
             NodeData node = read.Data(i)!;
             if (!shard.Entries.TryGetValue(name, out Entry known) || known.CreatedZxid != node.Stat.CreatedZxid)
             {
-                // Shards also hold the results of barrier generations. They get the default retention and count as ordinary data.
+                // Shards also hold znodes that are not idempotency records: the results of barrier generations. Their data states no
+                // retention, so they get the default one, and they are left out of the record totals.
                 TimeSpan? retention = RecordFormat.RetentionOf(node.Data.Span);
                 long expiresAt = Deadline.After(retention ?? options.IdempotencyRetention, clock).Timestamp;
                 shard.Entries[name] = new Entry(node.Stat.CreatedZxid, expiresAt, retention is null ? null : node.Data.Length);
@@ -187,9 +188,9 @@ internal sealed class RecordIndex(StoreReader store, CoordinationOptions options
     }
 
     /// <summary>
-    /// Reads a batch together with the parent's version. After a reconnect, a lagging server could still show a record that this sweeper
-    /// has deleted. Its entry would then expire a later record of the same name too early. The version proves that the server is not
-    /// behind.
+    /// Executes a read batch, and throws unless the parent znode has the version <paramref name="claim"/>, which this sweeper's last write
+    /// produced. That version proves that the server has applied all of this sweeper's deletions. Otherwise, after a reconnect, a lagging
+    /// server could still show a deleted record, and the index entry for it would expire a later record of the same name too early.
     /// </summary>
     private async Task<ReadBatchResult> ReadAsync(ReadBatch batch, int count, int claim, CancellationToken cancellationToken)
     {

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Store.Idempotency;
 /// <item>Claim the role by writing the parent znode, <c>&lt;root&gt;/idempotency</c>.</item>
 /// <item>Refresh the <see cref="RecordIndex"/>.</item>
 /// <item>Delete the expired records. The same transaction writes the reduced totals to the parent, conditional on its version.</item>
-/// <item>Publish the totals if they have changed otherwise.</item>
+/// <item>Publish the totals if step 3 did not and they have changed, for example because records were added.</item>
 /// </list>
 /// <para>
 /// The parent's version fences out a former sweeper. Without it, a delayed deletion could hit a new record that a client has created by
@@ -36,13 +36,16 @@ internal sealed class RecordSweeper(
 {
     private const int DeletesPerWrite = 500;
 
-    /// <summary>Each multiple of this many records adds one interval between sweeps, which bounds the load of listing them.</summary>
+    /// <summary>
+    /// The pause between sweeps grows by one <see cref="s_interval"/> for every this many records, which bounds the load of listing them.
+    /// </summary>
     private const int RecordsPerInterval = 400_000;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// An instance also counts as not elected while it reconnects. Dropping the index at once would restart every retention.
+    /// How long the index is kept after this instance stops being the elected one. That also happens briefly during a reconnect, and
+    /// dropping the index then would restart the retention of every record.
     /// </summary>
     private static readonly TimeSpan s_indexKeptFor = TimeSpan.FromMinutes(5);
 
@@ -120,7 +123,8 @@ internal sealed class RecordSweeper(
     }
 
     /// <summary>
-    /// Steps 1 and 4. If the reply is lost, the retry fails with a version conflict and the next sweep claims the role again.
+    /// Writes the parent znode with a version check, to claim the sweeper role or to publish the totals (steps 1 and 4 in the class
+    /// remarks). If the reply is lost, the retry fails with a version conflict and the next sweep claims the role again.
     /// </summary>
     private async Task WriteParentAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
     {
@@ -129,7 +133,7 @@ internal sealed class RecordSweeper(
         _claim = version + 1;
     }
 
-    /// <summary>Step 3.</summary>
+    /// <summary>Deletes expired records and publishes the reduced totals in one transaction (step 3 in the class remarks).</summary>
     /// <returns>The totals without the deleted records.</returns>
     private async Task<RecordTotals> DeleteAsync(ExpiredRecord[] records, RecordTotals totals, CancellationToken cancellationToken)
     {

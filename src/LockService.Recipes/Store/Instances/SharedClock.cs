@@ -50,20 +50,35 @@ internal sealed partial class SharedClock(
 
     private const long MaxLeadMs = 1_500;
 
-    /// <summary>Half of <see cref="MaxLead"/>, so that the time keeps running with round trips of up to a third of a second.</summary>
+    /// <summary>
+    /// The interval at which the elected instance writes its time. It is half of <see cref="MaxLead"/>, so that the next value arrives
+    /// before extrapolation stops, even with round trips of up to a third of a second.
+    /// </summary>
     private const long TickMs = 750;
 
-    /// <summary>The age of the value at which an instance that is not elected writes. Longer than a tick plus its notification.</summary>
+    /// <summary>
+    /// How old the stored time must be before an instance that is not elected writes it. This is longer than a tick plus the watch
+    /// notification, so normally only the elected instance writes.
+    /// </summary>
     private const long BackupTickMs = 1_000;
 
-    /// <summary>Subtracted at every read, so that the instance with the fastest clock does not drift away from the others.</summary>
+    /// <summary>
+    /// Subtracted from this instance's estimate at every read of the znode, so that an instance with a fast clock does not drift ever
+    /// further ahead of the others.
+    /// </summary>
     private const long DriftMs = 1;
 
-    /// <summary>The exchange of step 3 may take this long, or <see cref="ExchangeRoundTrips"/> round trips if that is longer.</summary>
+    /// <summary>
+    /// The time allowed between asking for the time and reading the reply (step 3 in the class remarks). If
+    /// <see cref="ExchangeRoundTrips"/> round trips take longer, that duration is allowed instead.
+    /// </summary>
     private const long MinExchangeMs = 100;
     private const int ExchangeRoundTrips = 4;
 
-    /// <summary>After this many fast reads in a row, at least one has followed a tick promptly and has corrected the estimate.</summary>
+    /// <summary>
+    /// The number of consecutive fast reads after which the error margin from a slow exchange (<see cref="_maxOffsetMs"/>) is dropped. By
+    /// then, at least one read has promptly followed a tick and has corrected the estimate.
+    /// </summary>
     private const int FastReadsNeeded = 3;
 
     private const char QuestionMark = '?';
@@ -86,7 +101,10 @@ internal sealed partial class SharedClock(
 
     private Question? _question;
 
-    /// <summary>The allowed duration of the last exchange if it took longer, otherwise 0.</summary>
+    /// <summary>
+    /// If the last reply to a request for the time was too late, the duration that it exceeded; otherwise 0. The next request allows twice
+    /// as long.
+    /// </summary>
     private long _slowExchangeMs;
 
     /// <summary>After a slow exchange, the highest possible offset of the shared time from the local time; otherwise null.</summary>
@@ -175,7 +193,8 @@ internal sealed partial class SharedClock(
         long readAt = LocalMs();
         if (_maxOffsetMs is not null)
         {
-            // A server that lags behind the leader serves reads quickly, so only a sync reveals the delay. The read queues behind it.
+            // Include a sync in the measured round trip. A server that lags behind the leader still serves reads quickly, so a read alone
+            // would not reveal the lag. The sync need not be awaited, because the read below queues behind it.
             _ = client.SyncAsync(_path, stop).MayBeAbandoned();
         }
 
@@ -201,12 +220,13 @@ internal sealed partial class SharedClock(
 
         if (IsKnown || (!isQuestion && AcceptAnswer(value, stat)))
         {
-            // Step 2.
+            // Follow (step 2 in the class remarks): update the estimate from the value that was just read.
             long now = Math.Max(value, Now - DriftMs);
             long local = LocalMs();
             Synchronize(now - local, Math.Min(readAt, local + value - now) + MaxLeadMs, stat);
 
-            // Step 1, or the reply of step 3.
+            // Write the time: at once if another instance has asked for it (step 3), and otherwise when the next tick is due and no other
+            // instance has written first (step 1).
             long tickMs = elected() ? TickMs : BackupTickMs;
             bool hasChanged = !isQuestion && await WaitForChangeAsync(watch, value + tickMs - now, stop);
             if (!hasChanged && IsKnown)
@@ -225,7 +245,7 @@ internal sealed partial class SharedClock(
         }
         else if (untilTakeOverMs <= 0)
         {
-            // Step 4. After a stale read the version check fails.
+            // Take over (step 4 in the class remarks). If the read was stale and the value has changed, the version check fails.
             _maxOffsetMs = null;
             await WriteTimeAsync(client, Math.Max(value + MaxLeadMs, Now), stat.Version, stop);
         }
@@ -239,7 +259,10 @@ internal sealed partial class SharedClock(
         }
     }
 
-    /// <summary>Step 3. The allowed duration grows after each slow exchange, so that an overloaded instance still synchronizes.</summary>
+    /// <summary>
+    /// Asks the synchronized instances for the time by appending '?' to the stored value (step 3 in the class remarks). The time allowed
+    /// for the reply grows after each late reply, so that an overloaded instance still synchronizes.
+    /// </summary>
     private async Task AskAsync(ZooKeeperClient client, long value, int version, long roundTripMs, CancellationToken stop)
     {
         long allowedMs = Math.Clamp(Math.Max(ExchangeRoundTrips * roundTripMs, 2 * _slowExchangeMs), MinExchangeMs, 2 * MaxLeadMs);
@@ -268,7 +291,8 @@ internal sealed partial class SharedClock(
             return false;
         }
 
-        // At the earliest, the reply was written at the moment the question was sent.
+        // After a slow exchange, keep an upper bound for the offset. The offset is highest if the reply was written at the earliest
+        // possible moment, which is when the question was sent.
         _maxOffsetMs = durationMs > MinExchangeMs ? value - question.SentAt : null;
         _fastReads = 0;
         return true;
@@ -276,7 +300,7 @@ internal sealed partial class SharedClock(
 
     private async Task CreateAsync(ZooKeeperClient client, CancellationToken stop)
     {
-        // Stored times use 0 for "none".
+        // Start at 1 or later, because stored timestamps use 0 to mean "none".
         long value = Math.Max(1, Now);
         long sentAt = LocalMs();
         byte[] data = Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture));
@@ -287,21 +311,26 @@ internal sealed partial class SharedClock(
     }
 
     /// <summary>
-    /// A successful write synchronizes this instance: no other instance can take over for <see cref="MaxLead"/> after it.
+    /// Writes a time to the znode with a version check. A successful write synchronizes this instance, because no other instance can take
+    /// over for <see cref="MaxLead"/> after it.
     /// </summary>
     private async Task WriteTimeAsync(ZooKeeperClient client, long value, int version, CancellationToken stop)
     {
         long sentAt = LocalMs();
         if (await TryWriteAsync(client, value.ToString(CultureInfo.InvariantCulture), version, stop) is { } stat)
         {
-            // If the write was delayed for too long to synchronize this instance, its send time lets the take-over follow at once.
+            // Date the value from when the write was sent. If the write took longer than MaxLead, this instance is still not synchronized,
+            // but can then take over in the next iteration without waiting for another MaxLead.
             Volatile.Write(ref _written, value);
             _writtenSeenAt = sentAt;
             Synchronize(value - sentAt, sentAt + MaxLeadMs, stat);
         }
     }
 
-    /// <summary>Bypasses the commit pipeline: a lost response needs no recovery, because the next step reads the znode again.</summary>
+    /// <summary>
+    /// Writes the znode with a version check. The write bypasses the commit pipeline: a lost response needs no recovery, because the loop's
+    /// next iteration reads the znode again.
+    /// </summary>
     /// <returns>Null if another instance wrote first.</returns>
     private async Task<Stat?> TryWriteAsync(ZooKeeperClient client, string text, int version, CancellationToken stop)
     {

@@ -5,13 +5,22 @@ namespace LockService.Recipes.Store.Quotas;
 /// <summary>Creates and caches the <see cref="SampledMeter"/>s, one for each account and resource. Thread-safe.</summary>
 internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, TimeProvider clock)
 {
-    /// <summary>Client addresses can be accounts, so the cache needs a bound. A dropped meter is rebuilt from its stored samples.</summary>
+    /// <summary>
+    /// The maximum number of cached meters; at this number, the cache is cleared. The bound is needed because every client address can be
+    /// an account of its own. A dropped meter is rebuilt from its stored samples.
+    /// </summary>
     private const int MaxMeters = 50_000;
 
-    /// <summary>The number of samples, of all accounts together, that stands for a resource's whole limit.</summary>
+    /// <summary>
+    /// The number of samples, across all accounts, that exist when a resource is used up to its limit. A sample's weight (the bytes or
+    /// names that it represents) is the limit divided by this number.
+    /// </summary>
     private const int SamplesPerLimit = 1_024;
 
-    /// <summary>Minimum weights, so that in a very small store the samples stay much smaller than what they stand for.</summary>
+    /// <summary>
+    /// The minimum number of bytes that one sample represents. In a very small store, the samples would otherwise take up a large part of
+    /// the memory that they measure.
+    /// </summary>
     private const int MinByteWeight = 4_096;
     private const int MinNameWeight = 4;
 

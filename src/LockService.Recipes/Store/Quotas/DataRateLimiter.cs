@@ -9,16 +9,19 @@ namespace LockService.Recipes.Store.Quotas;
 /// <remarks>
 /// <para>There is one leaky bucket for the instance and one for each account. A bucket holds five seconds of its rate. Thread-safe.</para>
 /// <para>
-/// Two kinds of write can overfill a bucket: a write that must not be rejected, such as a release, and a single write that is larger than
-/// the bucket. The first kind fills the bucket only to the brim, so it cannot build up debt. And the shared bucket receives only the bytes
-/// that fit into the account's bucket, so one account never takes more than its share from the others.
+/// Two kinds of write are admitted even if they do not fit into a bucket. A write that must not be rejected, such as a release, fills the
+/// bucket only up to its capacity, so such writes cannot build up a debt. A single very large write may overfill its account's bucket, but
+/// the instance's bucket receives only the bytes that fit into the account's, so one account never takes more than its share.
 /// </para>
 /// </remarks>
 internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instances, TimeProvider clock)
 {
     private const int BurstSeconds = 5;
 
-    /// <summary>Client addresses can be accounts, so the number of buckets needs a bound.</summary>
+    /// <summary>
+    /// The maximum number of per-account buckets; at this number, all are discarded. The bound is needed because every client address can
+    /// be an account of its own.
+    /// </summary>
     private const int MaxAccounts = 10_000;
 
     private readonly Lock _gate = new();
@@ -107,7 +110,8 @@ internal sealed class DataRateLimiter(StoreLimits limits, InstanceCount instance
         }
 
         /// <summary>
-        /// A very large write needs only half of the bucket to be free. Otherwise a stream of smaller writes would starve it.
+        /// Returns how long the bucket must drain before a write of this size is admitted; zero if the write is admitted now. A very large
+        /// write needs only half of the bucket to be free, because a stream of smaller writes would otherwise starve it.
         /// </summary>
         internal TimeSpan TimeUntilFits(long bytes)
         {

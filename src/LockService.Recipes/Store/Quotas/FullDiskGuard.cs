@@ -4,8 +4,9 @@ namespace LockService.Recipes.Store.Quotas;
 
 /// <summary>Rejects new data while the disk of the embedded store is full.</summary>
 /// <remarks>
-/// The store then accepts only a small amount of growth, and does not know what a write is for. The service needs that headroom for its own
-/// znodes and for writes that free space, such as a release or a deletion. If new data could use it up, the store could never shrink again.
+/// On a full disk the store accepts only a small amount of growth (the headroom), from any write. The service needs that headroom for its
+/// own znodes and for writes that free space, such as a release or a deletion. If new data could use it up, the store could never shrink
+/// again.
 /// </remarks>
 internal static class FullDiskGuard
 {

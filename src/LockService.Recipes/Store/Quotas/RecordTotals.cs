@@ -5,7 +5,8 @@ namespace LockService.Recipes.Store.Quotas;
 
 /// <summary>
 /// The number and size of all idempotency records. The instance that expires the records publishes the totals as the data of
-/// <c>&lt;root&gt;/idempotency</c>, because ZooKeeper cannot keep correct sums for a subtree of another counted subtree.
+/// <c>&lt;root&gt;/idempotency</c>. ZooKeeper's quota statistics cannot provide them: those already count the whole root, and ZooKeeper
+/// does not keep correct statistics for nested subtrees.
 /// </summary>
 /// <param name="Count">The number of records.</param>
 /// <param name="DataBytes">The size of their data.</param>

@@ -11,10 +11,12 @@ namespace LockService.Recipes.Store.Quotas;
 /// </para>
 /// <list type="number">
 /// <item>
-/// New samples stay in memory for up to a second and count locally at once. Most samples of short-lived locks never get further.
+/// New samples stay in memory for up to a second and count locally at once. Most samples of short-lived locks become invalid in that time,
+/// and so are never written to ZooKeeper.
 /// </item>
 /// <item>
-/// A sync stores the samples that are still valid and reads the number of stored samples, which includes other instances' samples.
+/// A sync (of this meter, not ZooKeeper's <c>sync</c>) stores the samples that are still valid and reads the number of stored samples,
+/// which includes other instances' samples.
 /// </item>
 /// <item>Invalid samples inflate the estimate. They are pruned when the count has grown noticeably, and always before a rejection.</item>
 /// </list>
@@ -22,12 +24,18 @@ namespace LockService.Recipes.Store.Quotas;
 /// </remarks>
 internal sealed class SampledMeter : UsageMeter
 {
-    /// <summary>Bounds the memory while ZooKeeper is unavailable. This many samples exceed any limit.</summary>
+    /// <summary>
+    /// The maximum number of samples that wait to be stored, which bounds the memory while ZooKeeper is unavailable. Further samples can be
+    /// dropped, because this many already represent more than the limit.
+    /// </summary>
     private const int MaxPending = 4_096;
 
     private static readonly TimeSpan s_syncInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A rejection may use a pruning of this age, so that a flood of rejected requests does not become a flood of reads.</summary>
+    /// <summary>
+    /// A write may be rejected without pruning the samples again if they were pruned within this time. That keeps a flood of rejected
+    /// requests from becoming a flood of ZooKeeper reads.
+    /// </summary>
     private static readonly TimeSpan s_maxAgeToReject = TimeSpan.FromMilliseconds(500);
 
     private readonly UsageSamples _samples;
@@ -38,7 +46,9 @@ internal sealed class SampledMeter : UsageMeter
     private readonly Lock _gate = new();
     private readonly List<(string Name, UsageSample Sample)> _pending = [];
 
-    /// <summary>The units written through this instance, and the position among them at which the next sample is taken.</summary>
+    /// <summary>
+    /// The number of units written through this instance. The next sample is taken when it exceeds <see cref="_nextSample"/>.
+    /// </summary>
     private long _written;
     private long _nextSample;
 
@@ -70,7 +80,10 @@ internal sealed class SampledMeter : UsageMeter
         }
     }
 
-    /// <summary>Counts <paramref name="amount"/> units that the account has stored in <paramref name="subject"/> (step 1).</summary>
+    /// <summary>
+    /// Counts <paramref name="amount"/> units that the account has stored in <paramref name="subject"/>, and takes the samples that fall
+    /// within those units (step 1 in the class remarks).
+    /// </summary>
     internal void Add(long amount, UsageSample subject)
     {
         bool startsSync;
@@ -101,7 +114,8 @@ internal sealed class SampledMeter : UsageMeter
     }
 
     /// <summary>
-    /// Only the first check waits for ZooKeeper. Later checks refresh in the background, which keeps the read off the request path.
+    /// Syncs the meter with the stored samples if the last sync is more than a second old. Only the meter's first sync is awaited; later
+    /// ones run in the background, so that they do not delay requests.
     /// </summary>
     protected override async ValueTask RefreshIfStaleAsync(long limit, CancellationToken cancellationToken)
     {
@@ -142,7 +156,10 @@ internal sealed class SampledMeter : UsageMeter
     /// <summary>Sets a flag, and returns whether it was clear.</summary>
     private static bool TrySet(ref bool flag) => !Interlocked.Exchange(ref flag, true);
 
-    /// <summary>Steps 2 and 3. <see cref="SharedRefresh"/> runs one call at a time.</summary>
+    /// <summary>
+    /// Stores the pending samples, reads the number of stored samples, and prunes invalid samples if necessary (steps 2 and 3 in the class
+    /// remarks). Calls never overlap, because they go through <see cref="SharedRefresh"/>.
+    /// </summary>
     private async Task SyncAsync()
     {
         (string Name, UsageSample Sample)[] batch;
@@ -189,7 +206,9 @@ internal sealed class SampledMeter : UsageMeter
         await TrySyncAsync();
     }
 
-    /// <summary>After a failure the samples stay pending, and the account's next write or check tries again.</summary>
+    /// <summary>
+    /// Syncs the meter and ignores a failure. The samples then stay pending, and the account's next write or quota check tries again.
+    /// </summary>
     private async Task TrySyncAsync() =>
         await _sync.RunAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

@@ -9,7 +9,7 @@ namespace LockService.Recipes.Store.Quotas;
 /// | DataBytes | headroom for leases | ReserveBytes |      | RecordBytes | RecordReserveBytes |
 /// |&lt;--------- LeaseBytes ---------&gt;|
 /// </code>
-/// Each account may use <see cref="ShareOf"/> every limit. The class is thread-safe.
+/// Each account may use only a share of every limit (see <see cref="ShareOf"/>). The class is thread-safe.
 /// </remarks>
 internal sealed class StoreLimits(CoordinationOptions options)
 {
@@ -18,7 +18,10 @@ internal sealed class StoreLimits(CoordinationOptions options)
     /// </summary>
     internal const int ZnodeBytes = 600;
 
-    /// <summary>The same for an idempotency record, whose path is always short.</summary>
+    /// <summary>
+    /// The approximate memory of an idempotency record's znode without its data. It is lower than <see cref="ZnodeBytes"/> because the path
+    /// of a record is always short.
+    /// </summary>
     internal const int RecordZnodeBytes = 400;
 
     internal const string ShareSetting = "LockService:PrincipalSharePercent";
@@ -66,7 +69,7 @@ internal sealed class StoreLimits(CoordinationOptions options)
     /// </summary>
     internal int Names => (int)Math.Min(int.MaxValue, (IsEmbedded ? MemoryBytes * 2 : MemoryBytes) / 25 / NameBytes);
 
-    /// <summary>Whether accounts are limited to less than the whole.</summary>
+    /// <summary>Whether each account is limited to a share of less than 100 % of the service-wide limits.</summary>
     internal bool HasShares => _options.CallerSharePercent < 100;
 
     internal int SharePercent => _options.CallerSharePercent;

@@ -25,7 +25,7 @@ namespace LockService.Recipes.Store.Quotas;
 /// A znode is charged to the account that created it, and its data to the account of the last write. A rejection names the account
 /// (<see cref="QuotaExceededException.Account"/>), so that code which batches requests can retry without that account's requests.
 /// </para>
-/// <para>The class is thread-safe. An instance that runs without its background tasks enforces nothing.</para>
+/// <para>The class is thread-safe. A service instance that runs without its background tasks enforces no quotas.</para>
 /// </remarks>
 internal sealed class StoreQuotas
 {
@@ -116,7 +116,7 @@ internal sealed class StoreQuotas
         }
     }
 
-    /// <summary>Checks a write against the quotas and reserves capacity for it (step 1).</summary>
+    /// <summary>Checks a write against the quotas and reserves capacity for it (step 1 in the class remarks).</summary>
     /// <returns>The reservation, to be disposed of when the write has finished; null if nothing was reserved.</returns>
     /// <exception cref="QuotaExceededException">A limit would be exceeded.</exception>
     /// <exception cref="StoreUnavailableException">The current usage could not be read in time.</exception>
@@ -164,7 +164,7 @@ internal sealed class StoreQuotas
         }
     }
 
-    /// <summary>Counts what a committed write has stored (step 2).</summary>
+    /// <summary>Adds the usage of a committed write to the meters (step 2 in the class remarks).</summary>
     internal void OnCommitted(AtomicWrite write, long zxid)
     {
         for (int i = 0; _instances.IsKnown && i < write.Operations.Count; i++)
@@ -191,7 +191,8 @@ internal sealed class StoreQuotas
             return;
         }
 
-        // An exempt rewrite does not state its previous size. Its growth, if any, is seen by the next reading.
+        // An exempt setData does not declare the size of the data that it replaces, so its growth is unknown here. The next reading of
+        // ZooKeeper's statistics includes that growth.
         if (operation is not WriteOperation.SetData { Charge.Class: QuotaClass.Exempt })
         {
             Usage.Data.Add(Math.Max(0, WriteCost.GrowthOf(operation)));
@@ -264,7 +265,8 @@ internal sealed class StoreQuotas
     }
 
     /// <summary>
-    /// Reserves from the account's share first, so that an account over its share never holds capacity that others could use.
+    /// Reserves an amount from the account's share and then from the service-wide limit, or throws if either would be exceeded. The share
+    /// comes first, so that an account over its share never briefly reserves capacity that other accounts could use.
     /// </summary>
     private async ValueTask ReserveAsync(
         Reservation reservation,
@@ -301,7 +303,7 @@ internal sealed class StoreQuotas
         }
     }
 
-    /// <summary>The account, or null if shares are turned off.</summary>
+    /// <summary>Returns the given account if per-account shares are enforced, and otherwise null.</summary>
     private string? Limited(string? account) => Limits.HasShares ? account : null;
 
     /// <summary>A service-wide limit with its meter, and the meter of the paying account if that account has a share.</summary>

@@ -22,7 +22,10 @@ internal sealed partial class StoreUsage
 {
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(1);
 
-    /// <summary>A rejection may use a reading of this age, so that a flood of rejected requests does not become a flood of reads.</summary>
+    /// <summary>
+    /// The maximum age of the reading on which a write may be rejected. Reusing a reading for this long keeps a flood of rejected requests
+    /// from becoming a flood of ZooKeeper reads.
+    /// </summary>
     private static readonly TimeSpan s_maxAgeToReject = TimeSpan.FromMilliseconds(50);
 
     private readonly StoreReader _store;
@@ -55,7 +58,10 @@ internal sealed partial class StoreUsage
     /// <summary>The meters of the kinds for which this instance has created a name.</summary>
     internal IEnumerable<KeyValuePair<string, Meter>> AllNames => _names;
 
-    /// <summary>The number of names of a kind, which is the name of a directory directly below the root.</summary>
+    /// <summary>
+    /// Returns the meter that counts the names of one kind of resource. A kind is a directory directly below the root, such as
+    /// <c>counters</c>, and the names are its children.
+    /// </summary>
     internal Meter Names(string kind) => _names.GetOrAdd(kind, static (_, usage) => new Meter(usage), this);
 
     /// <summary>Counts an idempotency record that this instance has committed.</summary>
@@ -78,7 +84,8 @@ internal sealed partial class StoreUsage
 
     private async Task ReadAsync()
     {
-        // Commits from here on may or may not be in the reading. They stay added, which errs on the high side.
+        // Note how much this instance has committed before the read starts. Later commits may or may not be included in the reading, so the
+        // meters add them on top of it. That can overestimate the usage, but never underestimates it.
         long dataAdded = Data.Added;
         (string Kind, Meter Meter, long Added)[] kinds = [.. _names.Select(kind => (kind.Key, kind.Value, kind.Value.Added))];
         (NodeUsage tree, ReadBatchResult read) = await _store.ReadAsync(
@@ -147,7 +154,7 @@ internal sealed partial class StoreUsage
         return default;
     }
 
-    /// <summary>One figure of the shared reading.</summary>
+    /// <summary>The meter for one service-wide figure, such as the data bytes. One ZooKeeper read refreshes all meters together.</summary>
     internal sealed class Meter(StoreUsage usage) : UsageMeter
     {
         private volatile MeterReading? _reading;
@@ -168,7 +175,8 @@ internal sealed partial class StoreUsage
         internal void SetReading(long value, long addedBefore) =>
             _reading = new MeterReading(value, addedBefore, usage._clock.GetTimestamp());
 
-        // When this instance writes fast, the others probably do too, so a second is too long to rely on the reading.
+        // Also refresh once this instance has added a sixteenth of the limit since the last reading. The other instances are then probably
+        // writing fast too, so the reading becomes inaccurate in less than a second.
         protected override ValueTask RefreshIfStaleAsync(long limit, CancellationToken cancellationToken) =>
             RefreshAsync(s_maxAge, maxAdded: limit / 16, cancellationToken);
 

@@ -2,7 +2,10 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Quotas;
 
-/// <summary>Runs a cleanup in the background on demand, for at most a tenth of the time however often it is triggered.</summary>
+/// <summary>
+/// Runs a cleanup in the background on demand. Each run is followed by a pause of nine times its duration, so the cleanup runs for at most
+/// a tenth of the time, no matter how often it is triggered.
+/// </summary>
 internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, TimeProvider clock)
 {
     private const int PauseFactor = 9;
@@ -20,7 +23,7 @@ internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, Ti
 
     private async Task RunAsync()
     {
-        // The cleanup is not the work of the request that happened to trigger it.
+        // Do not charge the cleanup's writes to the account of the request that happened to trigger it.
         StoreAccount.Current = null;
         long started = clock.GetTimestamp();
         try
@@ -29,7 +32,7 @@ internal sealed class ThrottledCleanup(Func<CancellationToken, Task> cleanup, Ti
         }
         catch (Exception e) when (e is CoordinationException or ZooKeeperException)
         {
-            // The next request that finds the store full triggers another run.
+            // The failure is ignored, because the next request that finds the store full triggers another run.
         }
 
         await Task.Delay(clock.GetElapsedTime(started) * PauseFactor, clock);

@@ -30,7 +30,10 @@ internal abstract class UsageMeter
         return TryReserve(amount, limit);
     }
 
-    /// <summary>Ends a reservation. If the write was committed, the meter must already have counted it.</summary>
+    /// <summary>
+    /// Releases a reserved amount. If the write was committed, add its usage to the meter before this call, so that the usage is never
+    /// missing from <see cref="Used"/>.
+    /// </summary>
     internal void Release(long amount) => Interlocked.Add(ref _reserved, -amount);
 
     /// <summary>Makes sure that <see cref="Stored"/> is recent enough to admit a write.</summary>

@@ -6,19 +6,22 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Store.Quotas;
 
-/// <summary>Stores the samples of the <see cref="SampledMeter"/>s, and deletes the samples whose subject no longer exists.</summary>
+/// <summary>
+/// Stores the samples of the <see cref="SampledMeter"/>s in ZooKeeper, and deletes the samples whose subject (the znode or the data that a
+/// sample points to) no longer exists.
+/// </summary>
 /// <remarks>
 /// <code>&lt;root&gt;/shares/&lt;account&gt;.&lt;resource&gt;/&lt;random&gt;   persistent; data: see <see cref="UsageSample"/></code>
 /// Samples bypass the commit pipelines. Their names are unique, so creating or deleting one twice is harmless.
 /// </remarks>
 internal sealed class UsageSamples(StoreReader store, string root)
 {
-    /// <summary>The number of requests that are pipelined.</summary>
+    /// <summary>The number of samples that are stored or pruned concurrently.</summary>
     private const int ChunkSize = 100;
 
     private readonly string _parent = $"{root}/shares";
 
-    /// <summary>The directory of one meter.</summary>
+    /// <summary>The path of the znode whose children are the samples of one account and resource.</summary>
     internal string DirectoryOf(string account, string resource) => $"{_parent}/{account}.{resource}";
 
     /// <summary>Stores the samples whose subject still exists.</summary>
@@ -82,7 +85,8 @@ internal sealed class UsageSamples(StoreReader store, string root)
         }
         catch (RequestRejectedException e) when (!RetryPipelines.IsTransient(e))
         {
-            // The store is full. Losing a sample is better than failing the request that waits for it, which may free space.
+            // ZooKeeper rejected the sample, for example because the store is full. Drop the sample instead of throwing: a request may be
+            // waiting for this quota check, and must not fail because of bookkeeping.
             return false;
         }
     }

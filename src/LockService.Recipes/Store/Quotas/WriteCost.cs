@@ -16,13 +16,16 @@ internal sealed class WriteCost(string? account)
 
     internal string? Account => account;
 
-    /// <summary>By how many bytes the operations that can be rejected grow the store.</summary>
+    /// <summary>The number of bytes by which the write grows the store, counting only the operations that a quota may reject.</summary>
     internal long Growth { get; private set; }
 
-    /// <summary>The class with the lowest limit among those operations.</summary>
+    /// <summary>The quota class with the lowest limit among the operations that contribute to <see cref="Growth"/>.</summary>
     internal QuotaClass GrowthClass { get; private set; } = QuotaClass.Existing;
 
-    /// <summary>The size of the large idempotency records. Small records were admitted before the request started.</summary>
+    /// <summary>
+    /// The bytes of the idempotency records that exceed <see cref="RecordTotals.SmallRecordBytes"/>. Smaller records are left out, because
+    /// the capacity for them was checked before the request started.
+    /// </summary>
     internal long RecordBytes { get; private set; }
 
     /// <summary>The kind of every name that is created, such as <c>counters</c>.</summary>
@@ -32,11 +35,12 @@ internal sealed class WriteCost(string? account)
     internal long RateBytes { get; private set; }
 
     /// <summary>
-    /// Whether the data rate may reject the write. If not, <see cref="RateBytes"/> only delays the account's later writes.
+    /// Whether the data rate limit may reject the write. If false, <see cref="RateBytes"/> is still counted, which can cause the account's
+    /// later writes to be rejected.
     /// </summary>
     internal bool IsRateLimited { get; private set; }
 
-    /// <summary>Computes the cost of a write for each account that has one.</summary>
+    /// <summary>Computes the cost of a write, with one entry for each account that pays for part of it.</summary>
     internal static List<WriteCost> Of(AtomicWrite write, string root)
     {
         List<WriteCost> costs = [];
@@ -124,7 +128,8 @@ internal sealed class WriteCost(string? account)
 
     private void AddGrowth(QuotaClass quotaClass, int dataBytes, int growth)
     {
-        // An update of existing state mostly rewrites what the service keeps there. Only its growth comes from the client.
+        // A write of class Existing mostly rewrites state that the service maintains. Only its growth is data from the client, so only the
+        // growth decides whether the rate limit may reject the write.
         int clientBytes = quotaClass == QuotaClass.Existing ? Math.Min(dataBytes, growth) : dataBytes;
         IsRateLimited |= clientBytes > RateFreeBytes;
         if (growth > 0)

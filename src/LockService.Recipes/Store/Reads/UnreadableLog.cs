@@ -8,7 +8,10 @@ namespace LockService.Recipes.Store.Reads;
 /// </summary>
 internal sealed partial class UnreadableLog(ILoggerFactory logs)
 {
-    /// <summary>Bounds both the memory and the log. Lists still report further znodes.</summary>
+    /// <summary>
+    /// The maximum number of distinct znodes that are logged, which bounds both the memory and the log. Further unreadable znodes are not
+    /// logged, but list responses still report them.
+    /// </summary>
     private const int MaxLogged = 100;
 
     private readonly ILogger _logger = logs.CreateLogger<UnreadableLog>();

@@ -17,7 +17,9 @@ internal sealed partial class Sweeps(ILogger<Sweeps> logger)
                 return null;
             }));
 
-    /// <summary>Registers a sweep that skips the znodes that it may not access, and returns those errors.</summary>
+    /// <summary>
+    /// Registers a sweep that continues past permanent errors, such as znodes that it may not access, and returns those errors for the log.
+    /// </summary>
     internal void Add(string what, Func<CancellationToken, Task<SweepErrors>> sweep) =>
         _all.Add((what, async cancellationToken => await sweep(cancellationToken)));
 

@@ -1,9 +1,9 @@
 namespace LockService.Recipes.Store.Telemetry;
 
 /// <summary>
-/// Finds the most used among any number of resources in fixed memory, with a set-associative variant of the Space-Saving algorithm
-/// (Metwally et al., 2005). A resource hashes to one small set. If it is not there, it replaces the lowest-ranked entry and inherits its
-/// rank, so heavy hitters stay and an update scans only one set.
+/// Tracks the most heavily used resources in fixed memory, no matter how many resources exist, with a set-associative variant of the
+/// Space-Saving algorithm (Metwally et al., 2005). Each resource hashes to one small set of entries, so an update scans only that set. A
+/// resource that is not in its set replaces the lowest-ranked entry and inherits that entry's rank, so heavily used resources stay.
 /// </summary>
 internal sealed class HotTable
 {
@@ -54,8 +54,8 @@ internal sealed class HotTable
     }
 
     /// <summary>
-    /// Merges this table into the results of other tables for the same minute. It keeps the maximum, because each table may have missed
-    /// some usage.
+    /// Merges this table's entries into <paramref name="known"/>, which holds the entries of other tables for the same minute. All those
+    /// tables count the same usage, but each may have missed some, so the merge takes the maximum of each figure instead of the sum.
     /// </summary>
     internal void AddTo(Dictionary<string, HotUsage> known)
     {

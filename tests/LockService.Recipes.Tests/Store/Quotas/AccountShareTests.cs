@@ -15,7 +15,8 @@ using static LockService.Recipes.Tests.Store.Quotas.Accounts;
 namespace LockService.Recipes.Tests.Store.Quotas;
 
 /// <summary>
-/// One account stores as much as it can, and the others still have capacity. The store allows 1.1 MB of data and 1,644 names.
+/// One account stores as much as its share of the quota allows, and the other accounts still have capacity. The store as a whole allows 1.1
+/// MB of data and 1,644 resource names.
 /// </summary>
 public sealed class AccountShareTests
 {
@@ -73,7 +74,7 @@ public sealed class AccountShareTests
         });
 
     [Fact]
-    public Task Instance_that_starts_later_knows_the_usage() =>
+    public Task Instance_that_starts_later_also_rejects_an_account_that_has_used_up_its_share() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination first = Start(site);
@@ -153,7 +154,8 @@ public sealed class AccountShareTests
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = Start(site);
-            // Results of an existing barrier may use the reserve, so they fill the share up to the limit that applies to deliveries.
+            // Ordinary writes stop short of a reserve that message deliveries may still use. The results of an existing barrier may use
+            // that reserve too, so storing them fills the share until even deliveries are rejected.
             await FillAsync(Greedy, i => StoreAsync(site, instance, "barrier results", i));
             await AsAsync(Modest, () => instance.Queues.SetAsync("q", new QueueSettings(), StateCondition.None, null, default));
             Task<IReadOnlyList<LeasedMessage>> greedy = DequeueAsync(Greedy, max: 20);
@@ -201,7 +203,7 @@ public sealed class AccountShareTests
             Assert.Equal("stored bytes of one principal", rejection.What);
             Assert.InRange(cancelled, 10, 1_000);
 
-            // A join reads for one round trip of 20 ms and then writes for another.
+            // A join reads for one round trip of 20 ms and then writes for another, so a disconnect after 30 ms falls within the write.
             async Task JoinAndDisconnectAsync(int i)
             {
                 using var disconnect = new CancellationTokenSource(TimeSpan.FromMilliseconds(30), site.Clock);
@@ -235,7 +237,9 @@ public sealed class AccountShareTests
     private static Task<ConfigState?> PutAsync(Coordination instance, string key, byte[] value) =>
         instance.Configuration.PutAsync(key, new NewConfig(value, "application/json", "me", null), StateCondition.None, null);
 
-    /// <summary>Starts a request that stays waiting, and throws if it is rejected.</summary>
+    /// <summary>
+    /// Asserts that a request is still waiting after 100 ms. If the request was rejected instead, rethrows its exception.
+    /// </summary>
     private static async Task StartWaitingAsync(VirtualSite site, Task request)
     {
         await site.PassAsync(TimeSpan.FromMilliseconds(100));
@@ -245,7 +249,7 @@ public sealed class AccountShareTests
             Assert.Fail("The request did not wait.");
         }
 
-        // The end of the test drains the instance, which fails the request.
+        // The request fails when the instance shuts down at the end of the test. Observe that exception.
         _ = request.ContinueWith(static done => done.Exception, TaskScheduler.Default);
     }
 
@@ -290,7 +294,8 @@ public sealed class AccountShareTests
                 await StartWaitingAsync(site, instance.Locks.AcquireAsync($"busy{i / 10}", s_largeLock with { Wait = wait }, default));
                 break;
             case "pools":
-                // The expiry of the permit rewrites the pool's znode in the background, which must not end the charge.
+                // When the permit expires, a background write replaces the pool's znode. The pool must still be charged to the account
+                // afterwards.
                 string[] members = [.. Enumerable.Range(0, 50).Select(member => $"{member}{new string('x', 100)}")];
                 await instance.Semaphores.SetAsync(
                     name,

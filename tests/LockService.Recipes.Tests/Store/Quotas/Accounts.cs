@@ -18,7 +18,7 @@ internal static class Accounts
         return await request();
     }
 
-    /// <returns>The rejection, or null if the request was applied.</returns>
+    /// <summary>Runs a request on behalf of an account. Returns the quota rejection, or null if the request was applied.</summary>
     internal static async Task<QuotaExceededException?> TryAsync(string? account, Func<Task> request)
     {
         StoreAccount.Current = account;

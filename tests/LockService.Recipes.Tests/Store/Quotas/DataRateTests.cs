@@ -66,7 +66,7 @@ public sealed class DataRateTests
         });
 
     [Fact]
-    public Task Renewals_are_never_rejected_and_leave_only_a_bounded_debt_to_their_own_account() =>
+    public Task Renewals_are_never_rate_limited_and_only_briefly_delay_the_large_writes_of_their_own_account() =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = Start(site);
@@ -74,7 +74,8 @@ public sealed class DataRateTests
             AcquireOptions options = s_lock with { Metadata = new Dictionary<string, string> { ["m"] = new('x', 4_000) } };
             LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
 
-            // About 9 MB, which the account's share would take 18 s to pay off.
+            // The renewals write about 9 MB. If that debt were not capped, the account would need 18 s to pay it off at its share of the
+            // rate.
             for (int i = 0; i < 3_000; i++)
             {
                 Assert.NotNull(await instance.Locks.RenewAsync("l", lease.LeaseId, null, null, default));
@@ -108,7 +109,9 @@ public sealed class DataRateTests
     private static Task<ConfigState?> PutAsync(Coordination instance, byte[] value) =>
         instance.Configuration.PutAsync("k", new NewConfig(value, "application/octet-stream", "me", null), StateCondition.None, null);
 
-    /// <summary>Each of these writes deletes at least as many znodes as it creates.</summary>
+    /// <summary>
+    /// Makes one write of the given kind. Each kind deletes at least as many znodes as it creates, and must be rate-limited nevertheless.
+    /// </summary>
     private static async Task WriteAsync(Coordination instance, string kind, string leadership)
     {
         var enqueue = new TransactionOperation.Enqueue("q", [new NewMessage(s_large)]);

@@ -8,7 +8,9 @@ using static LockService.Recipes.Tests.Store.Quotas.Accounts;
 
 namespace LockService.Recipes.Tests.Store.Quotas;
 
-/// <summary>The separate budget for idempotency records.</summary>
+/// <summary>
+/// The storage budget for idempotency records, which is separate from the quota for data. "Key" in the test names means idempotency key.
+/// </summary>
 public sealed class RecordBudgetTests
 {
     private static readonly AcquireOptions s_lock = new() { Owner = "me", Ttl = TimeSpan.FromHours(1) };
@@ -102,19 +104,22 @@ public sealed class RecordBudgetTests
         });
 
     [Fact]
-    public Task One_principal_sustains_2000_writes_per_second_with_60s_retention_at_a_32nd_of_384_MiB() => SustainAsync(divisor: 32);
+    public Task One_principal_sustains_63_writes_per_second_with_60s_retention_in_a_store_of_12_MiB() => SustainAsync(divisor: 32);
 
     [Fact]
     [Trait("Category", "Long")]
     public Task One_principal_sustains_2000_writes_per_second_with_60s_retention_in_a_store_of_384_MiB() => SustainAsync(divisor: 1);
 
-    /// <summary>Divides both the store's size and the request rate, and runs for more than twice the retention.</summary>
+    /// <summary>
+    /// Sends keyed increments at a steady rate for more than twice their retention, and checks that none is rejected. The rate of 2,000 per
+    /// second and the store size of 384 MiB are both divided by <paramref name="divisor"/>.
+    /// </summary>
     private static Task SustainAsync(int divisor) =>
         Scenario.PlayAsync(async site =>
         {
             int megabytes = 384 / divisor;
             int perSecond = (int)Math.Ceiling(2_000.0 / divisor);
-            // InProcess only selects the embedded store's limits here. The site opens the sessions.
+            // InProcess is set only to select the limits of the embedded store. It is never called, because the site opens the sessions.
             Coordination instance = site.Start(options => options with { ZooKeeperMegabytes = megabytes, InProcess = () => Stream.Null });
             StoreAccount.Current = Greedy;
 

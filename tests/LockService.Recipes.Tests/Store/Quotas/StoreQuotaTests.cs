@@ -67,7 +67,7 @@ public sealed class StoreQuotaTests : IAsyncLifetime
     {
         Coordination instance = Start();
         await FillAsync(instance);
-        // Fill the gap that the large messages have left.
+        // The store has no capacity for another 10 KB message, but small writes still fit. Use up the rest with counters.
         int counters = 0;
         while (await TryAsync(() => instance.Counters.IncrementAsync($"c{counters}", new IncrementOptions(), default)) is null)
         {
