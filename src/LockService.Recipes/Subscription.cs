@@ -19,17 +19,17 @@ public sealed class Subscription<TEvent> : IDisposable
     private bool _needsResync;
 
     /// <param name="listener">The source of the events. The subscription disposes it.</param>
-    /// <param name="present">Reads the snapshot event for a resync; returns null to send none.</param>
+    /// <param name="current">Reads the snapshot event for a resync; returns null to send none.</param>
     /// <param name="lastEventId">
     /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
     /// </param>
     internal Subscription(
         FeedRegistry<TEvent>.Listener listener,
-        Func<CancellationToken, Task<TEvent?>> present,
+        Func<CancellationToken, Task<TEvent?>> current,
         string? lastEventId = null
     )
     {
-        (_listener, _present) = (listener, present);
+        (_listener, _present) = (listener, current);
         long? place = Log.PositionAfter(lastEventId);
         (_position, _needsResync) = (place ?? Log.End, place is null);
     }
@@ -98,15 +98,15 @@ public sealed class Subscription<TEvent> : IDisposable
     private async Task<IReadOnlyList<TEvent>> CatchUpAsync(CancellationToken cancellationToken)
     {
         long place = Log.End;
-        TEvent? present = await _present(cancellationToken);
+        TEvent? current = await _present(cancellationToken);
         (_position, _needsResync) = (place, false);
-        if (present is null)
+        if (current is null)
         {
             return [];
         }
 
-        present.Id = EndsAtPresent ? Log.UnresumableId : Log.IdOf(place);
-        IsOver = IsLast(present);
-        return [present];
+        current.Id = EndsAtPresent ? Log.UnresumableId : Log.IdOf(place);
+        IsOver = IsLast(current);
+        return [current];
     }
 }

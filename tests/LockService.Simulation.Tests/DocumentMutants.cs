@@ -124,8 +124,8 @@ internal static class DocumentMutants
                 [
                     new(
                         "src/LockService.Recipes/Schedules/ScheduleRecipe.cs",
-                        "new(present.Zxid == seen.Zxid, after",
-                        "new(present.Content is not null, after"
+                        "new(current.Zxid == seen.Zxid, after",
+                        "new(current.Content is not null, after"
                     ),
                 ],
             },

@@ -63,17 +63,17 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
     }
 
     /// <summary>Adds the deletion of the contender to a write.</summary>
-    internal void AddEndTo(AtomicWrite unit)
+    internal void AddEndTo(AtomicWrite write)
     {
         if (Path is not null)
         {
-            unit.Delete(Path, -1);
+            write.Delete(Path, -1);
         }
     }
 
     /// <summary>Binds the contender to the lock delay that follows the lease, so that native clients wait for the delay too.</summary>
-    internal void AddTo(AtomicWrite unit, string delay) =>
-        unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
+    internal void AddTo(AtomicWrite write, string delay) =>
+        write.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
 
     private static string FolderOf(string path) => path[..path.LastIndexOf('/')];
 

@@ -53,10 +53,10 @@ internal sealed class NativeLock(
         while (true)
         {
             // The contender is part of a lease that the quotas have already admitted.
-            AtomicWrite unit = new AtomicWrite(_path) { IsExempt = true }
+            AtomicWrite write = new AtomicWrite(_path) { IsExempt = true }
                 .Create(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"), CreateMode.Persistent)
                 .Create($"{_path}/{contender}", Encoding.UTF8.GetBytes(owner), CreateMode.PersistentSequential);
-            CommitResult result = await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+            CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
             if (result.Committed || result is { Error: ErrorCode.NoNode, FailedIndex: 0 })
             {
                 return result.Committed;

@@ -138,14 +138,14 @@ public sealed class ConfigurationRecipe
             value: null,
             part =>
             {
-                DocumentNode<ConfigKey?> present = part.Read();
-                StoredVersion? old = Find(present.Content, version);
+                DocumentNode<ConfigKey?> current = part.Read();
+                StoredVersion? old = Find(current.Content, version);
                 rejection =
-                    present.Content is not null && !condition.HoldsFor(present) ? new RollBackResult.ConditionFailed()
+                    current.Content is not null && !condition.HoldsFor(current) ? new RollBackResult.ConditionFailed()
                     : old is null ? new RollBackResult.NotFound()
                     : null;
                 return rejection is null
-                    ? part.Add(old! with { By = by, Comment = $"Version {version} again" }, present.Content!.Newest.BoundTo)
+                    ? part.Add(old! with { By = by, Comment = $"Version {version} again" }, current.Content!.Newest.BoundTo)
                     : null;
             },
             request
@@ -161,9 +161,9 @@ public sealed class ConfigurationRecipe
     /// <exception cref="WrongKindException">The znode contains data that this version cannot read.</exception>
     public async Task RequireRoomAsync(string key, CancellationToken cancellationToken)
     {
-        DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellationToken);
+        DocumentNode<ConfigKey?> current = await _keys.GetAsync(key, cancellationToken);
         await _quotas.CheckDataCapacityAsync(
-            present.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0,
+            current.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0,
             cancellationToken
         );
     }
@@ -233,18 +233,18 @@ public sealed class ConfigurationRecipe
     {
         for (int look = 0; look < MaxReadAttempts; look++)
         {
-            DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellationToken);
-            if (version is null && wait > TimeSpan.Zero && !IsNews(present, known))
+            DocumentNode<ConfigKey?> current = await _keys.GetAsync(key, cancellationToken);
+            if (version is null && wait > TimeSpan.Zero && !IsNews(current, known))
             {
-                present = await WaitAsync(key, present, wait, cancellationToken);
+                current = await WaitAsync(key, current, wait, cancellationToken);
             }
 
-            if (Find(present.Content, version) is not { } found)
+            if (Find(current.Content, version) is not { } found)
             {
                 return null;
             }
 
-            ConfigState state = StateOf(key, found, present.Zxid!.Value);
+            ConfigState state = StateOf(key, found, current.Zxid!.Value);
             if (version is null && known?.Contains(state.Tag) == true)
             {
                 return new ConfigValue(state, null);
@@ -266,8 +266,8 @@ public sealed class ConfigurationRecipe
     /// <exception cref="WrongKindException">The znode contains data that this version cannot read.</exception>
     public async Task<IReadOnlyList<ConfigState>?> ListVersionsAsync(string key, CancellationToken cancellationToken)
     {
-        DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellationToken);
-        return present.Content is null ? null : [.. present.Content.Versions.Select(version => StateOf(key, version, present.Zxid!.Value))];
+        DocumentNode<ConfigKey?> current = await _keys.GetAsync(key, cancellationToken);
+        return current.Content is null ? null : [.. current.Content.Versions.Select(version => StateOf(key, version, current.Zxid!.Value))];
     }
 
     /// <summary>Lists a consistent snapshot of keys, sorted by name.</summary>
@@ -378,8 +378,8 @@ public sealed class ConfigurationRecipe
         new(key, version.Version, tag, version.Size, version.ContentType, version.At, version.By, version.Comment, version.Body);
 
     /// <summary>Whether the state differs from what the caller knows, so that the read need not wait.</summary>
-    private static bool IsNews(DocumentNode<ConfigKey?> present, IReadOnlyList<long>? known) =>
-        present.Content is null ? known is not null : known?.Contains(present.Zxid!.Value) != true;
+    private static bool IsNews(DocumentNode<ConfigKey?> current, IReadOnlyList<long>? known) =>
+        current.Content is null ? known is not null : known?.Contains(current.Zxid!.Value) != true;
 
     private static StoredVersion? Find(ConfigKey? key, long? version) =>
         version is null ? key?.Newest : key?.Versions.FirstOrDefault(one => one.Version == version);
@@ -387,7 +387,7 @@ public sealed class ConfigurationRecipe
     /// <returns>The key after its next change, or its unchanged state on timeout.</returns>
     private async Task<DocumentNode<ConfigKey?>> WaitAsync(
         string key,
-        DocumentNode<ConfigKey?> present,
+        DocumentNode<ConfigKey?> current,
         TimeSpan wait,
         CancellationToken cancellationToken
     )
@@ -399,14 +399,14 @@ public sealed class ConfigurationRecipe
             return await _keys.WaitForChangeAsync(
                 _feeds,
                 key,
-                present.Zxid ?? 0,
-                next => present.Content is not null || next.Content is not null,
+                current.Zxid ?? 0,
+                next => current.Content is not null || next.Content is not null,
                 either.Token
             );
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return _lifetime.Draining.IsCancellationRequested ? throw new DrainingException() : present;
+            return _lifetime.Draining.IsCancellationRequested ? throw new DrainingException() : current;
         }
     }
 

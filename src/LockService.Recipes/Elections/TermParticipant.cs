@@ -36,5 +36,5 @@ internal sealed class TermParticipant(LeaseStore leaseStore, LeaseResource elect
         return Task.CompletedTask;
     }
 
-    internal override void AddTo(AtomicWrite unit) => unit.Check(election.Child(_leader!.Node), -1);
+    internal override void AddTo(AtomicWrite write) => write.Check(election.Child(_leader!.Node), -1);
 }

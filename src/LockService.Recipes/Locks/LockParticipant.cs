@@ -39,5 +39,5 @@ internal sealed class LockParticipant(
         IsOfMoment = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }
 
-    internal override void AddTo(AtomicWrite unit) => throw new InvalidOperationException("A lock can only be read in a transaction.");
+    internal override void AddTo(AtomicWrite write) => throw new InvalidOperationException("A lock can only be read in a transaction.");
 }

@@ -186,11 +186,11 @@ public sealed class ManyLeases
             return;
         }
 
-        var unit = new AtomicWrite(record.Path);
-        record.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
+        var write = new AtomicWrite(record.Path);
+        record.AddTo(write, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
         try
         {
-            await _pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+            await _pipelines.CommitAsync(write, deadline, CancellationToken.None);
         }
         catch (CoordinationException e) when (e is not EffectUnknownException)
         {

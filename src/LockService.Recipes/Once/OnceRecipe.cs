@@ -100,8 +100,8 @@ public sealed class OnceRecipe
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         await _sharedClock.KnownAsync(cancellationToken);
-        DocumentNode<ComputedValue?> present = await _values.GetAsync(key, cancellationToken);
-        if (ReaderOf(present.Content) is { } known)
+        DocumentNode<ComputedValue?> current = await _values.GetAsync(key, cancellationToken);
+        if (ReaderOf(current.Content) is { } known)
         {
             return known;
         }
@@ -116,7 +116,7 @@ public sealed class OnceRecipe
             cancellationToken
         );
         return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
-            ? await WaitAsync(key, options, present.Zxid ?? 0, cancellationToken)
+            ? await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken)
             : await ConcludeAsync(key, options, result, cancellationToken);
     }
 
@@ -299,7 +299,7 @@ public sealed class OnceRecipe
         return await _transactions.RunAsync(
             [document, queue, loader],
             () => loader.TryRelease() && document.Apply(_ => new(true, computed, default)).IsEffective,
-            unit => record?.AddTo(unit, "{}"u8),
+            write => record?.AddTo(write, "{}"u8),
             deadline
         )
             is not null;
@@ -325,7 +325,7 @@ public sealed class OnceRecipe
             () =>
             {
                 before = queue.Current.Content ?? LeaseQueue.Empty;
-                bool hadValue = document.Apply(present => new(present.Content is not null, null, default)).IsEffective;
+                bool hadValue = document.Apply(current => new(current.Content is not null, null, default)).IsEffective;
                 bool hadLoader = queue
                     .Apply(_ => new(before.Holders.Length > 0, ForceRelease.EndHolders(before).Advance(), true))
                     .IsEffective;
@@ -333,7 +333,7 @@ public sealed class OnceRecipe
                 // The record is written even if there was nothing to remove, so that a retry cannot remove a later value.
                 return hadValue || hadLoader || record is not null;
             },
-            unit => record?.AddTo(unit, "{}"u8),
+            write => record?.AddTo(write, "{}"u8),
             deadline
         );
         return written is null ? LeaseQueue.Empty : before;

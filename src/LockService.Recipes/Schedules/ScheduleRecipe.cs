@@ -212,7 +212,7 @@ public sealed class ScheduleRecipe
         bool Decide()
         {
             (Schedule after, bool enqueues) = schedule.Run(now, message, lateReason);
-            bool isUnchanged = document.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective;
+            bool isUnchanged = document.Apply(current => new(current.Zxid == seen.Zxid, after, after.Progress)).IsEffective;
             isQueueFull = isUnchanged && enqueues && !queue.TryEnqueue(message);
             return isUnchanged && !isQueueFull;
         }
@@ -223,7 +223,7 @@ public sealed class ScheduleRecipe
     internal Task<bool> RewindAsync(string name, DocumentNode<Schedule?> seen, Schedule rewound, CancellationToken cancellationToken) =>
         _documents.ChangeAsync(
             name,
-            present => new(present.Zxid == seen.Zxid, rewound, rewound.Progress),
+            current => new(current.Zxid == seen.Zxid, rewound, rewound.Progress),
             endsWrite: true,
             answer => answer.IsEffective,
             key: null,
@@ -328,7 +328,7 @@ public sealed class ScheduleRecipe
                 }
 
                 attempt = attempt with { Rejection = FindRejection(counts.Read().Content, attempt) };
-                counts.Apply(present => new(true, (present.Content ?? ScheduleCounts.Empty).Apply(before, attempt.After), true));
+                counts.Apply(current => new(true, (current.Content ?? ScheduleCounts.Empty).Apply(before, attempt.After), true));
             }
 
             return attempt is { Rejection: null, Progress: { } progress }
@@ -351,7 +351,7 @@ public sealed class ScheduleRecipe
         if (!actual.Matches(stored.Content ?? ScheduleCounts.Empty))
         {
             // Every change that affects the result also writes the counts, so unchanged counts prove that the recount is current.
-            await _counts.CompensateAsync(ScheduleCounts.Name, present => new(present.Zxid == stored.Zxid, actual, true));
+            await _counts.CompensateAsync(ScheduleCounts.Name, current => new(current.Zxid == stored.Zxid, actual, true));
         }
     }
 

@@ -116,13 +116,13 @@ public sealed class SemaphoreRecipe
         try
         {
             // Another request may have changed the settings since. The response, even to a retry, shows what this request set.
-            LockState present = await _leaseReader.DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
-            return SemaphoreState.Of(present) with
+            LockState current = await _leaseReader.DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
+            return SemaphoreState.Of(current) with
             {
                 Version = setBy,
                 Limit = settings.Limit,
                 Members = settings.Members,
-                Available = Math.Max(0, settings.Limit - present.Held),
+                Available = Math.Max(0, settings.Limit - current.Held),
             };
         }
         catch (StoreUnavailableException e)
@@ -302,14 +302,14 @@ public sealed class SemaphoreRecipe
                     .Apply(_ => new(result == RemoveResult.Removed, ForceRelease.EndHolders(before.SetLimit(null)), true))
                     .IsEffective;
             },
-            unit =>
+            write =>
             {
-                record?.AddTo(unit, "true"u8);
+                record?.AddTo(write, "true"u8);
                 if (record is not null && before.Holders.Length > ForceRelease.MaxAtOnce)
                 {
                     // More transactions follow, and the last one must create the idempotency record. Creating and deleting the record here
                     // only checks that it does not exist yet.
-                    unit.Delete(record.Path, -1);
+                    write.Delete(record.Path, -1);
                 }
             },
             deadline

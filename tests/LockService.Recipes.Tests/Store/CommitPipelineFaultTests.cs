@@ -23,13 +23,13 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", "0"u8.ToArray(), CreateMode.Persistent));
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
 
-        Task<CommitResult>[] units =
+        Task<CommitResult>[] writes =
         [
             instance.CommitAsync(new AtomicWrite("p").Create("/p/1", default, CreateMode.Persistent)),
             instance.CommitAsync(new AtomicWrite("p").SetData("/p", "1"u8.ToArray(), 0).Create("/p/2", default, CreateMode.Persistent)),
         ];
         await lose(null);
-        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(units));
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(writes));
 
         NodeChildren children = (await instance.Direct.GetChildrenAsync("/p"))!;
         Assert.Equal(2, children.Names.Count);
@@ -48,14 +48,14 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
 
-        Task<CommitResult>[] units =
+        Task<CommitResult>[] writes =
         [
             instance.CommitAsync(new AtomicWrite("p").Create("/p/a", default, CreateMode.Persistent)),
             instance.CommitAsync(new AtomicWrite("p").SetData("/p", default, 17)),
             instance.CommitAsync(new AtomicWrite("p").Create("/p/b", default, CreateMode.Persistent)),
         ];
         await lose(null);
-        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(units));
+        CommitResult[] results = await Eventually.CompletesAsync("the writes complete", Task.WhenAll(writes));
 
         Assert.Equal([ErrorCode.Ok, ErrorCode.BadVersion, ErrorCode.Ok], results.Select(result => result.Error));
         Assert.Equal(2, (await instance.Direct.GetChildrenAsync("/p"))!.Names.Count);
@@ -68,7 +68,7 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
         instance.Proxy.Stall(ProxyDirections.ToClient);
-        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("p").Create("/p/n", default, CreateMode.Persistent));
+        Task<CommitResult> write = instance.CommitAsync(new AtomicWrite("p").Create("/p/n", default, CreateMode.Persistent));
         await Eventually.TrueAsync("it was applied", async () => (await instance.Direct.GetChildrenAsync("/p"))!.Names.Count == 1);
 
         await server.StopAsync();
@@ -77,7 +77,7 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         await server.StartAsync();
         await instance.DirectIsBackAsync();
 
-        CommitResult result = await Eventually.CompletesAsync("the write completes", unit);
+        CommitResult result = await Eventually.CompletesAsync("the write completes", write);
         Assert.True(result.Committed);
         Assert.Single((await instance.Direct.GetChildrenAsync("/p"))!.Names);
     }
@@ -105,11 +105,11 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         instance.Proxy.Refuse();
 
-        Task<CommitResult> unit = instance.CommitAsync(
+        Task<CommitResult> write = instance.CommitAsync(
             new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent)
         );
         await dropped;
-        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => write);
         Assert.False(unclaimed.Task.IsCompleted);
 
         await ReconnectAsync(instance);
@@ -125,9 +125,9 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
         instance.Proxy.Refuse();
 
-        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        Task<CommitResult> write = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
         await cut;
-        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => write);
 
         await ReconnectAsync(instance);
         Assert.Null(await instance.Direct.ExistsAsync("/a"));
@@ -141,13 +141,13 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         NodeChildren? markers = await instance.Direct.GetChildrenAsync("/lockservice/commit");
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         instance.Proxy.Refuse();
-        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        Task<CommitResult> write = instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
         await dropped;
 
         await instance.Direct.DeleteAsync($"/lockservice/commit/{Assert.Single(markers!.Names)}");
         instance.Proxy.Admit();
 
-        await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => write);
         Assert.True((await instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent))).Committed);
     }
 
@@ -169,7 +169,7 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
         for (int i = 0; i < losses; i++)
         {
             Func<Task?, Task> lose = Losses.Arrange(instance, (Loss)random.Next(3));
-            Task<CommitResult[]> units = Task.WhenAll(
+            Task<CommitResult[]> writes = Task.WhenAll(
                 Enumerable
                     .Range(0, random.Next(1, 30))
                     .Select(_ =>
@@ -177,7 +177,7 @@ public sealed class CommitPipelineFaultTests(ZooKeeperFixture zookeeper, ITestOu
                     )
             );
             await lose(null);
-            all.AddRange(await Eventually.CompletesAsync("the writes complete", units));
+            all.AddRange(await Eventually.CompletesAsync("the writes complete", writes));
         }
 
         NodeChildren children = (await instance.Direct.GetChildrenAsync("/p"))!;

@@ -68,7 +68,7 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
                 ),
         ];
 
-        Assert.DoesNotContain(waiting, unit => unit.IsCompleted);
+        Assert.DoesNotContain(waiting, write => write.IsCompleted);
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
         instance.Proxy.Resume();
@@ -153,14 +153,14 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
     public void Take_skips_cancelled_writes_and_returns_the_next_live_one()
     {
         var queue = new WriteQueue(100, 1_000_000);
-        PendingWrite[] units = [.. Enumerable.Range(0, 4).Select(_ => new PendingWrite(Creation("/x"), long.MaxValue, 0))];
-        Assert.All(units, unit => Assert.True(queue.TryAdd(unit)));
-        units[0].Cancel(CancellationToken.None);
-        units[1].Cancel(CancellationToken.None);
+        PendingWrite[] writes = [.. Enumerable.Range(0, 4).Select(_ => new PendingWrite(Creation("/x"), long.MaxValue, 0))];
+        Assert.All(writes, write => Assert.True(queue.TryAdd(write)));
+        writes[0].Cancel(CancellationToken.None);
+        writes[1].Cancel(CancellationToken.None);
 
         // An empty result would make the pipeline sleep although a write is waiting.
-        Assert.Equal([units[2]], queue.Take(1, 10_000));
-        units[3].Cancel(CancellationToken.None);
+        Assert.Equal([writes[2]], queue.Take(1, 10_000));
+        writes[3].Cancel(CancellationToken.None);
         Assert.Empty(queue.Take(1, 10_000));
     }
 
@@ -301,8 +301,8 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
         return first;
     }
 
-    private static Task<CommitResult> CommitAsync(TestInstance instance, AtomicWrite unit) =>
-        instance.Pipelines.CommitAsync(unit, s_unlimited, CancellationToken.None);
+    private static Task<CommitResult> CommitAsync(TestInstance instance, AtomicWrite write) =>
+        instance.Pipelines.CommitAsync(write, s_unlimited, CancellationToken.None);
 
     private static AtomicWrite Creation(string path, string? resource = null) =>
         new AtomicWrite(resource ?? path).Create(path, default, CreateMode.Persistent);

@@ -45,7 +45,7 @@ public sealed class CommitPipelineRotationTests(ZooKeeperFixture zookeeper) : IC
             instance.Proxy.Refuse();
         }
 
-        Task<CommitResult> unit = instance.CommitAsync(new AtomicWrite("p").Create("/p/n", default, CreateMode.Persistent));
+        Task<CommitResult> write = instance.CommitAsync(new AtomicWrite("p").Create("/p/n", default, CreateMode.Persistent));
         await Eventually.CompletesAsync("the reply is lost", dropped);
         if (sessionToo)
         {
@@ -53,7 +53,7 @@ public sealed class CommitPipelineRotationTests(ZooKeeperFixture zookeeper) : IC
             instance.Proxy.Admit();
         }
 
-        Assert.True((await Eventually.CompletesAsync("the write completes", unit)).Committed);
+        Assert.True((await Eventually.CompletesAsync("the write completes", write)).Committed);
         Assert.Single((await instance.Direct.GetChildrenAsync("/p"))!.Names);
         Assert.True((await instance.CommitAsync(Creation("/p/after"))).Committed);
     }

@@ -49,7 +49,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Direct.CreateAsync("/taken");
 
-        Task<CommitResult>[] units =
+        Task<CommitResult>[] writes =
         [
             instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent)),
             instance.CommitAsync(
@@ -57,7 +57,7 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
             ),
             instance.CommitAsync(new AtomicWrite("c").Create("/c", default, CreateMode.Persistent)),
         ];
-        CommitResult[] results = await Task.WhenAll(units);
+        CommitResult[] results = await Task.WhenAll(writes);
 
         Assert.Equal([true, false, true], results.Select(result => result.Committed));
         Assert.Equal((ErrorCode.NodeExists, 1), (results[1].Error, results[1].FailedIndex));
@@ -141,14 +141,14 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
         instance.Proxy.Stall(ProxyDirections.ToClient);
         var unclaimed = new TaskCompletionSource<CommitResult>();
         using var leaving = new CancellationTokenSource();
-        Task<CommitResult> unit = instance.CommitAsync(
+        Task<CommitResult> write = instance.CommitAsync(
             new AtomicWrite("a") { OnLateCommit = unclaimed.SetResult }.Create("/a", default, CreateMode.Persistent),
             leaving.Token
         );
         await Eventually.TrueAsync("it is at the server", async () => await instance.Direct.ExistsAsync("/a") is not null);
 
         await leaving.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => unit);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
         instance.Proxy.Resume();
 
         CommitResult result = await Eventually.CompletesAsync("the commit is reported", unclaimed.Task);

@@ -13,13 +13,13 @@ namespace LockService.Recipes.Tests.Store;
 public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public Task Random_writes_and_the_final_znodes_match_the_model() => CommitRandomUnitsAsync(units: 100);
+    public Task Random_writes_and_the_final_znodes_match_the_model() => CommitRandomWritesAsync(writes: 100);
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task Four_hundred_thousand_random_writes_match_the_model() => CommitRandomUnitsAsync(units: 50_000);
+    public Task Four_hundred_thousand_random_writes_match_the_model() => CommitRandomWritesAsync(writes: 50_000);
 
-    private async Task CommitRandomUnitsAsync(int units)
+    private async Task CommitRandomWritesAsync(int writes)
     {
         int seed = Seeds.Draw(output.WriteLine);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: 7);
@@ -28,7 +28,7 @@ public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHel
         Worker[] workers = [.. Enumerable.Range(0, 8).Select(i => new Worker($"/w{i}", new Random(seed + i)))];
         await Task.WhenAll(workers.Select(worker => one.Direct.CreateAsync(worker.Directory)));
 
-        Task done = Task.WhenAll(workers.Select(worker => worker.RunAsync(instances, units)));
+        Task done = Task.WhenAll(workers.Select(worker => worker.RunAsync(instances, writes)));
         var random = new Random(seed);
         int faults = 0;
         for (; !done.IsCompleted; faults++)
@@ -50,7 +50,7 @@ public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHel
         }
 
         await Eventually.CompletesAsync("all writes complete", done);
-        output.WriteLine($"{units * workers.Length} units, {faults} faults, {workers.Sum(worker => worker.Committed)} committed");
+        output.WriteLine($"{writes * workers.Length} writes, {faults} faults, {workers.Sum(worker => worker.Committed)} committed");
         foreach (Worker worker in workers)
         {
             Assert.Equal(worker.Predicted, await ReadAsync(one.Direct, worker.Directory));
@@ -82,12 +82,12 @@ public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHel
 
         internal SortedDictionary<string, (string Data, int Version)> Predicted { get; private set; } = new(StringComparer.Ordinal);
 
-        internal async Task RunAsync(TestInstance[] instances, int units)
+        internal async Task RunAsync(TestInstance[] instances, int writes)
         {
-            for (int i = 0; i < units; i++)
+            for (int i = 0; i < writes; i++)
             {
-                (AtomicWrite unit, ErrorCode error, int failed, SortedDictionary<string, (string Data, int Version)> after) = Next();
-                CommitResult result = await instances[random.Next(2)].CommitAsync(unit);
+                (AtomicWrite write, ErrorCode error, int failed, SortedDictionary<string, (string Data, int Version)> after) = Next();
+                CommitResult result = await instances[random.Next(2)].CommitAsync(write);
                 Assert.Equal((error, failed), (result.Error, result.FailedIndex));
                 if (result.Committed)
                 {
@@ -101,24 +101,24 @@ public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHel
 
         private (AtomicWrite Unit, ErrorCode Error, int Failed, SortedDictionary<string, (string Data, int Version)> After) Next()
         {
-            var unit = new AtomicWrite(directory);
+            var write = new AtomicWrite(directory);
             var after = new SortedDictionary<string, (string Data, int Version)>(Predicted, StringComparer.Ordinal);
             ErrorCode error = ErrorCode.Ok;
             int failed = -1;
             int operations = random.Next(1, 5);
             for (int i = 0; i < operations; i++)
             {
-                ErrorCode code = AddOperation(unit, after);
+                ErrorCode code = AddOperation(write, after);
                 if (error == ErrorCode.Ok && code != ErrorCode.Ok)
                 {
                     (error, failed) = (code, i);
                 }
             }
 
-            return (unit, error, failed, after);
+            return (write, error, failed, after);
         }
 
-        private ErrorCode AddOperation(AtomicWrite unit, SortedDictionary<string, (string Data, int Version)> nodes)
+        private ErrorCode AddOperation(AtomicWrite write, SortedDictionary<string, (string Data, int Version)> nodes)
         {
             string name = $"n{random.Next(5)}";
             string path = $"{directory}/{name}";
@@ -137,21 +137,21 @@ public sealed class RandomWritesTests(ZooKeeperFixture zookeeper, ITestOutputHel
             )
             {
                 case 0:
-                    unit.Create(path, Encoding.UTF8.GetBytes(data), CreateMode.Persistent);
+                    write.Create(path, Encoding.UTF8.GetBytes(data), CreateMode.Persistent);
                     nodes[name] = (data, 0);
                     return exists ? ErrorCode.NodeExists : ErrorCode.Ok;
                 case 1:
-                    unit.Check(path, version);
+                    write.Check(path, version);
                     return condition;
                 case 2:
-                    unit.Create(path, default, CreateMode.Persistent);
+                    write.Create(path, default, CreateMode.Persistent);
                     return ErrorCode.NodeExists;
                 case 3 or 4:
-                    unit.Delete(path, version);
+                    write.Delete(path, version);
                     nodes.Remove(name);
                     return condition;
                 default:
-                    unit.SetData(path, Encoding.UTF8.GetBytes(data), version);
+                    write.SetData(path, Encoding.UTF8.GetBytes(data), version);
                     nodes[name] = (data, version + 1);
                     return condition;
             }

@@ -63,9 +63,9 @@ internal sealed class ConfigParticipant(
     /// <summary>Adds a version whose body already exists.</summary>
     internal StoredVersion Add(StoredVersion version, string? boundTo, bool replacesSameComment = false)
     {
-        ConfigKey? present = key.Current.Content;
-        StoredVersion newest = version with { Version = (present?.Newest.Version ?? 0) + 1, At = clock.GetUtcNow(), BoundTo = boundTo };
-        key.Apply(_ => new(true, ConfigKey.With(present, newest, replacesSameComment), newest));
+        ConfigKey? current = key.Current.Content;
+        StoredVersion newest = version with { Version = (current?.Newest.Version ?? 0) + 1, At = clock.GetUtcNow(), BoundTo = boundTo };
+        key.Apply(_ => new(true, ConfigKey.With(current, newest, replacesSameComment), newest));
         return newest;
     }
 

@@ -109,8 +109,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 known = await ReadAsync(latest: false, deadline);
             }
 
-            DocumentNode<T> present = known ?? await ReadAsync(latest: retry.Conflicts == 0 || kind.Dependents is null, deadline);
-            (List<DocumentChange<T, TOutcome>> applied, T content) = ApplyTo(present);
+            DocumentNode<T> current = known ?? await ReadAsync(latest: retry.Conflicts == 0 || kind.Dependents is null, deadline);
+            (List<DocumentChange<T, TOutcome>> applied, T content) = ApplyTo(current);
             bool changed = applied.Exists(static change => change.IsEffective);
             if (!changed && known is not null)
             {
@@ -119,7 +119,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            AtomicWrite? write = BuildWrite(present, content, applied);
+            AtomicWrite? write = BuildWrite(current, content, applied);
             if (write is not null && retry.HasAsked)
             {
                 kind.Dependents?.AddTurnNotice(write, path, TimeSpan.Zero);
@@ -151,10 +151,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
                     Turns.OnCommitted(began);
                 }
 
-                Cache(written is not null && changed ? kind.After(present, content, written) : present);
+                Cache(written is not null && changed ? kind.After(current, content, written) : current);
                 if (written is not null)
                 {
-                    kind.Dependents?.OnCommitted(path, present.Content, content, written);
+                    kind.Dependents?.OnCommitted(path, current.Content, content, written);
                 }
 
                 foreach (DocumentChange<T, TOutcome> change in applied)
@@ -180,7 +180,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 deadline,
                 isUrgent: kind.Dependents?.IsUrgent(content) == true
             );
-            await RecoverAsync(write!, written, present, content, deadline);
+            await RecoverAsync(write!, written, current, content, deadline);
         }
     }
 
@@ -273,20 +273,20 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <returns>Null if there is nothing to change.</returns>
-    private AtomicWrite? BuildWrite(DocumentNode<T> present, T content, List<DocumentChange<T, TOutcome>> applied)
+    private AtomicWrite? BuildWrite(DocumentNode<T> current, T content, List<DocumentChange<T, TOutcome>> applied)
     {
         // The first change pays for creating the document, and the last one for rewriting it.
-        DocumentChange<T, TOutcome>? payer = present.Version is null
+        DocumentChange<T, TOutcome>? payer = current.Version is null
             ? applied.Find(static change => change.IsEffective)
             : applied.FindLast(static change => change.IsEffective);
         var write = new AtomicWrite(path, payer?.Account)
         {
             IsExempt = applied.TrueForAll(static change => change.IsExempt),
-            OnLateCommit = kind.Dependents is { } dependents ? late => dependents.OnCommitted(path, present.Content, content, late) : null,
+            OnLateCommit = kind.Dependents is { } dependents ? late => dependents.OnCommitted(path, current.Content, content, late) : null,
         };
-        if (applied.Exists(static change => change.IsEffective) && (present.Version is not null || kind.HasNode(content)))
+        if (applied.Exists(static change => change.IsEffective) && (current.Version is not null || kind.HasNode(content)))
         {
-            kind.AddChangeTo(write, path, present, content);
+            kind.AddChangeTo(write, path, current, content);
         }
 
         foreach (DocumentChange<T, TOutcome> change in applied)
@@ -300,7 +300,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         return write.Operations.Count == 0 ? null : write;
     }
 
-    private async Task RecoverAsync(AtomicWrite write, CommitResult rejection, DocumentNode<T> present, T content, Deadline deadline)
+    private async Task RecoverAsync(AtomicWrite write, CommitResult rejection, DocumentNode<T> current, T content, Deadline deadline)
     {
         if (
             kind.Dependents is { } dependents
@@ -316,7 +316,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         switch (rejection.Error)
         {
             case ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NotEmpty:
-            case ErrorCode.NoNode when present.Version is not null:
+            case ErrorCode.NoNode when current.Version is not null:
                 // Another writer changed, created or deleted the znode, or added a child. The next attempt reads it again.
                 Turns.OnConflict();
                 return;

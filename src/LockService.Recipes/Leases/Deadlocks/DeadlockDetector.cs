@@ -135,14 +135,14 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
     /// <summary>Reads the queues again, and checks that both ends of every edge are still present.</summary>
     private async Task<bool> IsStillPresentAsync(IReadOnlyList<WaitEdge> edges, CancellationToken cancellationToken)
     {
-        bool[] present = await Task.WhenAll(
+        bool[] current = await Task.WhenAll(
             edges.Select(async edge =>
             {
                 LeaseQueue queue = await leaseStore.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellationToken);
                 return IsIn(queue, edge.Waiter) && IsIn(queue, edge.Blocker);
             })
         );
-        return Array.TrueForAll(present, one => one);
+        return Array.TrueForAll(current, one => one);
     }
 
     private static bool IsIn(LeaseQueue queue, string node) =>

@@ -92,9 +92,9 @@ internal sealed class LeaseSweep(
                 )
         )
         {
-            (string Name, LeaseQueue Queue)[] present = [.. some.Select(one => (one.Name, one.Document.Content!))];
+            (string Name, LeaseQueue Queue)[] current = [.. some.Select(one => (one.Name, one.Document.Content!))];
             await leaseReader.ObserveAsync(
-                present.SelectMany(one =>
+                current.SelectMany(one =>
                     one.Queue.Holders.Select(holder => holder.Node)
                         .Concat(one.Queue.Keeper is { } keeper && Placeholder.IsTimed(keeper) ? [keeper] : [])
                         .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")
@@ -102,7 +102,7 @@ internal sealed class LeaseSweep(
                 repairsMissing: true,
                 cancellationToken
             );
-            foreach ((string name, LeaseQueue queue) in present.Where(one => one.Queue.Waiters.Length > 0))
+            foreach ((string name, LeaseQueue queue) in current.Where(one => one.Queue.Waiters.Length > 0))
             {
                 places ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
                 if (queue.Waiters.All(waiter => places.Contains(waiter.Place)))

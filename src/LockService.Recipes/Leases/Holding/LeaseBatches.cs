@@ -33,12 +33,12 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
     internal async Task<T?[]> ServeAsync<T>(IReadOnlyList<string> leaseIds, Func<SeenLease, Task<T?>> serve, Deadline deadline)
         where T : class
     {
-        Dictionary<string, SeenLease> present = await FindAsync(leaseIds, deadline);
+        Dictionary<string, SeenLease> current = await FindAsync(leaseIds, deadline);
         var failures = new ConcurrentQueue<CoordinationException>();
         using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
         T?[] served = await Task.WhenAll(
             leaseIds.Select(leaseId =>
-                present.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null)
+                current.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null)
             )
         );
         return failures.IsEmpty ? served

@@ -48,15 +48,15 @@ internal sealed class Renewal(
         RunFromAsync(observer.Known(_path) is (var version, HeldLease held) ? (version, held) : null, deadline, cancellationToken);
 
     private async Task<LockGrant?> RunFromAsync(
-        (int Version, HeldLease Held)? present,
+        (int Version, HeldLease Held)? current,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
         while (true)
         {
-            present ??= await ReadAsync(deadline, cancellationToken);
-            if (present is not { } old)
+            current ??= await ReadAsync(deadline, cancellationToken);
+            if (current is not { } old)
             {
                 return null;
             }
@@ -66,9 +66,9 @@ internal sealed class Renewal(
                 return null;
             }
 
-            var unit = new AtomicWrite(lease.Resource.Path);
-            AddTo(unit, renewal);
-            CommitResult result = await pipelines.CommitAsync(unit, deadline, cancellationToken);
+            var write = new AtomicWrite(lease.Resource.Path);
+            AddTo(write, renewal);
+            CommitResult result = await pipelines.CommitAsync(write, deadline, cancellationToken);
             if (result.Committed)
             {
                 return Complete(renewal);
@@ -82,7 +82,7 @@ internal sealed class Renewal(
             switch (result.Error)
             {
                 case ErrorCode.BadVersion:
-                    present = null;
+                    current = null;
                     break;
                 case ErrorCode.NoNode:
                     observer.Forget(_path);
@@ -104,7 +104,7 @@ internal sealed class Renewal(
             () =>
                 part.Prepared is not null
                 && queue.Current.Content?.HolderOf(lease.Node) is not null
-                && queue.Apply(present => new(true, change(present.Content!), true)).IsEffective,
+                && queue.Apply(current => new(true, change(current.Content!), true)).IsEffective,
             _ => { },
             deadline
         );
@@ -152,15 +152,15 @@ internal sealed class Renewal(
             ? new PreparedRenewal(version, held with { Record = renewed }, ToGrant(renewed, ttl, held.Token))
             : null;
 
-    private void AddTo(AtomicWrite unit, PreparedRenewal renewal)
+    private void AddTo(AtomicWrite write, PreparedRenewal renewal)
     {
-        using (unit.ChargeTo(renewal.Held.Record.Account, QuotaClass.Exempt))
+        using (write.ChargeTo(renewal.Held.Record.Account, QuotaClass.Exempt))
         {
-            unit.SetData(_path, renewal.Held.Record.ToBytes(), renewal.ExpectedVersion);
+            write.SetData(_path, renewal.Held.Record.ToBytes(), renewal.ExpectedVersion);
         }
 
-        terms.ExtraOperations?.Invoke(unit);
-        record?.AddTo(unit, LeaseOutcome.Of(renewal.Grant.LeaseId, (long)renewal.Grant.Ttl.TotalMilliseconds));
+        terms.ExtraOperations?.Invoke(write);
+        record?.AddTo(write, LeaseOutcome.Of(renewal.Grant.LeaseId, (long)renewal.Grant.Ttl.TotalMilliseconds));
     }
 
     private LockGrant Complete(PreparedRenewal renewal)
@@ -204,7 +204,7 @@ internal sealed class Renewal(
             return Task.CompletedTask;
         }
 
-        internal override void AddTo(AtomicWrite unit) => renewal.AddTo(unit, Prepared!);
+        internal override void AddTo(AtomicWrite write) => renewal.AddTo(write, Prepared!);
     }
 }
 

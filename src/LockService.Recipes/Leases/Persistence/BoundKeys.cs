@@ -21,31 +21,31 @@ internal sealed class BoundKeys(List<BoundKey> keys, BoundContender[] contenders
     internal void Leave(string path) => keys.RemoveAll(one => one.Key == path);
 
     /// <summary>Adds the deletion of the bindings and of what they name, conditional on the versions that were read.</summary>
-    /// <param name="unit">The write that ends the leases.</param>
+    /// <param name="write">The write that ends the leases.</param>
     /// <param name="hasDelay">Whether a lock delay follows, which takes over the contenders (<see cref="LeaveTo"/>).</param>
-    internal void AddTo(AtomicWrite unit, bool hasDelay = false)
+    internal void AddTo(AtomicWrite write, bool hasDelay = false)
     {
         foreach (BoundContender contender in hasDelay ? [] : contenders)
         {
-            contender.AddEndTo(unit);
+            contender.AddEndTo(write);
         }
 
         foreach ((string binding, string path, DocumentNode<ConfigKey?> document) in keys)
         {
-            unit.Delete(binding, -1);
+            write.Delete(binding, -1);
             if (document.Content is { } key && binding.StartsWith($"{key.Newest.BoundTo}/", StringComparison.Ordinal))
             {
-                document.AddChangeTo(unit, default, path);
+                document.AddChangeTo(write, default, path);
                 foreach (string body in key.BodiesMissingIn(null))
                 {
-                    bodies.AddDeletion(unit, body);
+                    bodies.AddDeletion(write, body);
                 }
             }
         }
     }
 
     /// <summary>Binds the contenders to the lock delay that follows the lease, so that native clients also wait for the delay.</summary>
-    internal void LeaveTo(AtomicWrite unit, string delay) => Array.ForEach(contenders, one => one.AddTo(unit, delay));
+    internal void LeaveTo(AtomicWrite write, string delay) => Array.ForEach(contenders, one => one.AddTo(write, delay));
 }
 
 /// <summary>A configuration key that is bound to a lease.</summary>

@@ -14,16 +14,16 @@ internal static class EndingNotice
     private const string Revoked = "-revoked";
 
     /// <summary>Adds the deletion of a lease's znode, preceded by a notice unless the holder has released the lease itself.</summary>
-    internal static void AddDeletion(AtomicWrite unit, string holder, int version, LockEventType? reason)
+    internal static void AddDeletion(AtomicWrite write, string holder, int version, LockEventType? reason)
     {
         if (reason is not null)
         {
             int name = holder.LastIndexOf('/') + 1;
             string notice = $"{holder[..name]}{Prefix}{holder[name..]}{(reason == LockEventType.Revoked ? Revoked : Expired)}";
-            unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+            write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
         }
 
-        unit.Delete(holder, version);
+        write.Delete(holder, version);
     }
 
     /// <summary>Returns the lease and the reason in a notice's name, or null if the znode is not a notice.</summary>

@@ -132,12 +132,12 @@ internal sealed class LeaseDirectory
         await Queues.ChangeAsync(
             name,
             new DocumentChange<LeaseQueue?, bool>(
-                present =>
+                current =>
                 {
-                    seen = present.Content ?? LeaseQueue.Empty;
+                    seen = current.Content ?? LeaseQueue.Empty;
                     return seen.Waiters.Any(one => one.Node == waiter && one.Place != place && one.Place != ParkedWaiters.ParkedPlace)
                         ? new(true, seen.Update(waiter, one => one with { Place = place }), true)
-                        : new(false, present.Content, false);
+                        : new(false, current.Content, false);
                 },
                 endsWrite: false,
                 deadline,
@@ -159,11 +159,11 @@ internal sealed class LeaseDirectory
         await Queues.ChangeAsync(
             name,
             new DocumentChange<LeaseQueue?, bool>(
-                present =>
+                current =>
                 {
-                    if (present.Content is not { } queue)
+                    if (current.Content is not { } queue)
                     {
-                        return new(false, present.Content, false);
+                        return new(false, current.Content, false);
                     }
 
                     // If IsCalled is cleared, Advance sets it again, which notifies the waiter again that its turn has come. Clearing
@@ -198,9 +198,9 @@ internal sealed class LeaseDirectory
     {
         if ((await ReadAsync(lease.Resource.Name, CancellationToken.None)).HolderOf(lease.Node) is null)
         {
-            var unit = new AtomicWrite(lease.Resource.Path);
-            (await _boundKeys.ReadAsync([lease.Path], _pipelines.NewDeadline())).AddTo(unit);
-            await _pipelines.CommitAsync(unit.Delete(lease.Path, version), CancellationToken.None);
+            var write = new AtomicWrite(lease.Resource.Path);
+            (await _boundKeys.ReadAsync([lease.Path], _pipelines.NewDeadline())).AddTo(write);
+            await _pipelines.CommitAsync(write.Delete(lease.Path, version), CancellationToken.None);
         }
     }
 
@@ -220,13 +220,13 @@ internal sealed class LeaseDirectory
         );
         await Task.WhenAll(sync, reading);
         ReadBatchResult read = await reading;
-        if (read.Data(0) is not { } present || LeaseQueue.Parse(present.Data) is not { } latest)
+        if (read.Data(0) is not { } current || LeaseQueue.Parse(current.Data) is not { } latest)
         {
             return false;
         }
 
-        var unit = new AtomicWrite(path, account: null) { IsExempt = true };
-        unit.Check(path, present.Stat.Version);
+        var write = new AtomicWrite(path, account: null) { IsExempt = true };
+        write.Check(path, current.Stat.Version);
         for (int i = 0; i < nodes.Length; i++)
         {
             if (read.Data(i + 1) is null && (latest.Keeper == nodes[i] || latest.HolderOf(nodes[i]) is not null))
@@ -237,11 +237,11 @@ internal sealed class LeaseDirectory
                     TtlMs = 1,
                     Instance = _lifetime.Id,
                 };
-                unit.Create($"{path}/{nodes[i]}", record.ToBytes(), CreateMode.Persistent);
+                write.Create($"{path}/{nodes[i]}", record.ToBytes(), CreateMode.Persistent);
                 _observer.Observe($"{path}/{nodes[i]}", 0, record.Lease, _expiry.Value);
             }
         }
 
-        return unit.Operations.Count > 1 && (await _pipelines.CommitAsync(unit, cancellationToken)).Committed;
+        return write.Operations.Count > 1 && (await _pipelines.CommitAsync(write, cancellationToken)).Committed;
     }
 }

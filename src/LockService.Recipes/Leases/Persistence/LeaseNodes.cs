@@ -204,13 +204,13 @@ internal sealed class LeaseNodes(
                     : content.Holders,
             };
 
-    internal override void AddTo(AtomicWrite unit, string path, LeaseQueue? before, LeaseQueue? after)
+    internal override void AddTo(AtomicWrite write, string path, LeaseQueue? before, LeaseQueue? after)
     {
         LeaseQueue old = before ?? LeaseQueue.Empty;
         bool isProved = before is null;
         // Ending a lease and handing it over must work in a full store. Only new requests are subject to the quotas.
-        using AtomicWrite.ChargeScope exempt = unit.ChargeTo(after!.Account, QuotaClass.Exempt);
-        DeclareNewSettings(unit, old, after);
+        using AtomicWrite.ChargeScope exempt = write.ChargeTo(after!.Account, QuotaClass.Exempt);
+        DeclareNewSettings(write, old, after);
         foreach (Ending ending in after.Endings)
         {
             if (old.HolderOf(ending.Node) is not { } ended)
@@ -221,13 +221,13 @@ internal sealed class LeaseNodes(
             string lease = $"{path}/{ending.Node}";
             if (_bound.TryGetValue(lease, out BoundKeys? bound))
             {
-                bound.AddTo(unit, IsFollowed(ending, after));
+                bound.AddTo(write, IsFollowed(ending, after));
             }
 
-            EndingNotice.AddDeletion(unit, lease, ending.Version, ending.Reason);
+            EndingNotice.AddDeletion(write, lease, ending.Version, ending.Reason);
             if (ending.Reason == LockEventType.Revoked && !ended.IsDelay)
             {
-                RevocationNotice.AddNotice(unit, options.Root, ended.Token);
+                RevocationNotice.AddNotice(write, options.Root, ended.Token);
             }
 
             isProved = true;
@@ -235,18 +235,18 @@ internal sealed class LeaseNodes(
 
         if (old.Keeper is { } former && former != after.Keeper)
         {
-            unit.Delete($"{path}/{former}", -1);
+            write.Delete($"{path}/{former}", -1);
             isProved = true;
         }
 
         if (!isProved)
         {
-            unit.Check($"{path}/{old.Keeper ?? old.Holders[0].Node}", -1);
+            write.Check($"{path}/{old.Keeper ?? old.Holders[0].Node}", -1);
         }
 
         if (after.Keeper is { } keeper && keeper != old.Keeper)
         {
-            unit.Create($"{path}/{keeper}", Placeholder.RecordOf(keeper, s_keeperTime, lifetime.Id).ToBytes(), CreateMode.Persistent);
+            write.Create($"{path}/{keeper}", Placeholder.RecordOf(keeper, s_keeperTime, lifetime.Id).ToBytes(), CreateMode.Persistent);
         }
 
         foreach (Holder holder in after.Holders)
@@ -255,8 +255,8 @@ internal sealed class LeaseNodes(
             {
                 bool isNew = holder.Grant is { } grant && IsNewRequest(grant, old);
                 string? account = (holder.Grant?.Lease ?? holder.Record)?.Account;
-                using AtomicWrite.ChargeScope charge = unit.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
-                AddLease(unit, path, holder);
+                using AtomicWrite.ChargeScope charge = write.ChargeTo(account, isNew ? QuotaClass.Lease : QuotaClass.Exempt);
+                AddLease(write, path, holder);
             }
         }
 
@@ -264,7 +264,7 @@ internal sealed class LeaseNodes(
         {
             if (IsFollowed(ending, after))
             {
-                _bound.GetValueOrDefault($"{path}/{ending.Node}")?.LeaveTo(unit, $"{path}/{ending.Delay!.Node}");
+                _bound.GetValueOrDefault($"{path}/{ending.Node}")?.LeaveTo(write, $"{path}/{ending.Delay!.Node}");
             }
         }
 
@@ -272,13 +272,13 @@ internal sealed class LeaseNodes(
         {
             if (IsNewRequest(waiter, old))
             {
-                unit.DeclareEmbedded(new QuotaCharge(waiter.Lease.Account, QuotaClass.Lease), waiter.Bytes);
+                write.DeclareEmbedded(new QuotaCharge(waiter.Lease.Account, QuotaClass.Lease), waiter.Bytes);
             }
 
             if (waiter.Key is { } key && waiter.Lease.Primary is null)
             {
                 // If the record exists, the request was already granted and would wait behind its own lease.
-                key.AddAbsenceCheck(unit, options.Root);
+                key.AddAbsenceCheck(write, options.Root);
             }
         }
 
@@ -286,7 +286,7 @@ internal sealed class LeaseNodes(
         {
             if (localWaiters.Find(waiter.Node) is null)
             {
-                AddNotice(unit, waiter, isGranted: waiter.IsCalled);
+                AddNotice(write, waiter, isGranted: waiter.IsCalled);
             }
         }
     }
@@ -365,15 +365,15 @@ internal sealed class LeaseNodes(
         }
     }
 
-    internal override void AddTurnNotice(AtomicWrite unit, string path, TimeSpan pause)
+    internal override void AddTurnNotice(AtomicWrite write, string path, TimeSpan pause)
     {
         string notice = GrantNotices.TurnNotice(options.Root, directory.Kind, LeaseResource.NameOf(path), pause);
-        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+        write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
     internal override async Task ResolveConflictAsync(
         string path,
-        AtomicWrite unit,
+        AtomicWrite write,
         CommitResult rejection,
         LeaseQueue? after,
         Deadline deadline
@@ -381,7 +381,7 @@ internal sealed class LeaseNodes(
     {
         // In a transaction over several queues, this one may not exist.
         after ??= LeaseQueue.Empty;
-        string failed = unit.Operations[rejection.FailedIndex].Path;
+        string failed = write.Operations[rejection.FailedIndex].Path;
         string folder = LeaseResource.PathOf(failed);
         if (folder == InstanceLiveness.PathOf(options.Root))
         {
@@ -455,18 +455,18 @@ internal sealed class LeaseNodes(
         request.Converts is null && !Array.Exists(before.Waiters, waiter => waiter.Node == request.Node || waiter.HasSameKeyAs(request));
 
     /// <summary>Subjects a semaphore's new settings, or a leader's new value, to the quotas.</summary>
-    private static void DeclareNewSettings(AtomicWrite unit, LeaseQueue before, LeaseQueue after)
+    private static void DeclareNewSettings(AtomicWrite write, LeaseQueue before, LeaseQueue after)
     {
         if (after.Limit is { IsSet: true, SetBy: 0 } limit)
         {
             int previousBytes = before.Limit is { IsSet: true } previous ? previous.Bytes : 0;
-            unit.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), limit.Bytes, previousBytes);
+            write.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), limit.Bytes, previousBytes);
         }
 
         // Charge only a proclaimed value. A new leader's first value was already charged with its campaign request.
         if (after.Value is { } value && !ReferenceEquals(value, before.Value) && !Array.Exists(after.Holders, one => one.Grant is not null))
         {
-            unit.DeclareEmbedded(new QuotaCharge(unit.Account, QuotaClass.Lease), value.Length, before.Value?.Length ?? 0);
+            write.DeclareEmbedded(new QuotaCharge(write.Account, QuotaClass.Lease), value.Length, before.Value?.Length ?? 0);
         }
     }
 
@@ -490,35 +490,35 @@ internal sealed class LeaseNodes(
         notes[name] = note;
     }
 
-    private void AddLease(AtomicWrite unit, string path, Holder holder)
+    private void AddLease(AtomicWrite write, string path, Holder holder)
     {
         string lease = $"{path}/{holder.Node}";
         if (holder.Grant is not { } grant)
         {
-            unit.Create(lease, holder.Record!.ToBytes(), CreateMode.Persistent);
+            write.Create(lease, holder.Record!.ToBytes(), CreateMode.Persistent);
             return;
         }
 
         if (holder.Rewrite is { } rewrite)
         {
-            unit.SetData(lease, rewrite.Record.ToBytes(), rewrite.Version);
+            write.SetData(lease, rewrite.Record.ToBytes(), rewrite.Version);
             grant.Key?.AddTo(
-                unit,
+                write,
                 options.Root,
                 LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), rewrite.Record.TtlMs)
             );
             return;
         }
 
-        unit.Create(lease, grant.Lease.ToBytes(), CreateMode.Persistent);
+        write.Create(lease, grant.Lease.ToBytes(), CreateMode.Persistent);
         if (grant.Lease.Primary is null)
         {
-            grant.Key?.AddTo(unit, options.Root, LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), grant.Lease.TtlMs));
+            grant.Key?.AddTo(write, options.Root, LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), grant.Lease.TtlMs));
         }
 
         if (localWaiters.Find(holder.Node) is null)
         {
-            AddNotice(unit, grant, isGranted: true);
+            AddNotice(write, grant, isGranted: true);
         }
     }
 
@@ -526,15 +526,15 @@ internal sealed class LeaseNodes(
     /// Adds a notice for the instance that serves a remote waiter. If the waiter is granted its lease or its turn has come, the write also
     /// checks that the waiter's instance is still alive, so that no lease goes to a dead instance.
     /// </summary>
-    private void AddNotice(AtomicWrite unit, Waiter waiter, bool isGranted)
+    private void AddNotice(AtomicWrite write, Waiter waiter, bool isGranted)
     {
         string notice = $"{GrantNotices.FolderOf(options.Root)}/{waiter.Node}";
         if (isGranted)
         {
-            unit.Check($"{InstanceLiveness.PathOf(options.Root)}/{waiter.Place}", -1);
+            write.Check($"{InstanceLiveness.PathOf(options.Root)}/{waiter.Place}", -1);
         }
 
-        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+        write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
     /// <summary>

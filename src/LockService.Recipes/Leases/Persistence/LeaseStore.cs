@@ -88,7 +88,7 @@ internal sealed class LeaseStore
         if (resources.Count == 1)
         {
             var change = new DocumentChange<LeaseQueue?, bool>(
-                present => Applied(present, decide([present.Content ?? LeaseQueue.Empty])[0]),
+                current => Applied(current, decide([current.Content ?? LeaseQueue.Empty])[0]),
                 endsWrite: false,
                 deadline,
                 record
@@ -108,17 +108,17 @@ internal sealed class LeaseStore
                 bool isChanged = false;
                 for (int i = 0; i < parts.Length; i++)
                 {
-                    isChanged |= parts[i].Apply(present => Applied(present, next[i])).IsEffective;
+                    isChanged |= parts[i].Apply(current => Applied(current, next[i])).IsEffective;
                 }
 
                 return isChanged;
             },
-            unit => record?.AddTo(unit, "true"u8),
+            write => record?.AddTo(write, "true"u8),
             deadline
         );
 
-        static Decision<LeaseQueue?, bool> Applied(DocumentNode<LeaseQueue?> present, LeaseQueue next) =>
-            new(!ReferenceEquals(next, present.Content ?? LeaseQueue.Empty), next, true);
+        static Decision<LeaseQueue?, bool> Applied(DocumentNode<LeaseQueue?> current, LeaseQueue next) =>
+            new(!ReferenceEquals(next, current.Content ?? LeaseQueue.Empty), next, true);
     }
 
     /// <summary>Changes the queue of one resource, and returns the zxid of the write.</summary>
@@ -141,10 +141,10 @@ internal sealed class LeaseStore
             .Queues.ChangeAsync(
                 resource.Name,
                 new DocumentChange<LeaseQueue?, bool>(
-                    present =>
-                        decide(present.Content ?? LeaseQueue.Empty) is { } next
+                    current =>
+                        decide(current.Content ?? LeaseQueue.Empty) is { } next
                             ? new(true, next, true)
-                            : new(false, present.Content, false),
+                            : new(false, current.Content, false),
                     endsWrite,
                     deadline,
                     record

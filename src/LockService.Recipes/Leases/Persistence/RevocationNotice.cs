@@ -12,9 +12,9 @@ internal static class RevocationNotice
     /// <summary>
     /// Adds the notice to the revoking write. The write fails if the directory is missing, and is retried after creating it.
     /// </summary>
-    internal static void AddNotice(AtomicWrite unit, string root, long token)
+    internal static void AddNotice(AtomicWrite write, string root, long token)
     {
         string notice = string.Create(CultureInfo.InvariantCulture, $"{FolderOf(root)}/{token}");
-        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
+        write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 }

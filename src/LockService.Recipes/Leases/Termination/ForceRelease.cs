@@ -63,9 +63,9 @@ internal sealed partial class ForceRelease(
         if (record is { IsDone: false, Rejection: ErrorCode.Ok })
         {
             // There was no holder. Write the record anyway, so that a retry cannot revoke the lease of a later holder.
-            var unit = new AtomicWrite(resource.Path);
-            record.AddTo(unit, "true"u8);
-            await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+            var write = new AtomicWrite(resource.Path);
+            record.AddTo(write, "true"u8);
+            await pipelines.CommitAsync(write, deadline, CancellationToken.None);
         }
     }
 

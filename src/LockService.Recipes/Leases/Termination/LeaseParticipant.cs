@@ -76,9 +76,9 @@ internal sealed class LeaseParticipant(
         {
             var ending = new Ending(lease.Node) { IsSecondary = i > 0 };
             queues[i]
-                .Apply(present =>
+                .Apply(current =>
                 {
-                    LeaseQueue queue = present.Content ?? LeaseQueue.Empty;
+                    LeaseQueue queue = current.Content ?? LeaseQueue.Empty;
                     return new(true, queue.End(terminator.WithMinHold(queue, ending)).Advance(), true);
                 });
         }
@@ -101,19 +101,19 @@ internal sealed class LeaseParticipant(
     /// </summary>
     internal void Leave(ConfigParticipant key) => _bound?.Leave(key.Resource);
 
-    internal override void AddTo(AtomicWrite unit)
+    internal override void AddTo(AtomicWrite write)
     {
         if (!_isReleased)
         {
-            unit.Check(lease.Path, -1);
+            write.Check(lease.Path, -1);
         }
         else if (queues.Count == 0)
         {
             // A group member has no queue, so its znodes are deleted directly.
-            _bound?.AddTo(unit);
+            _bound?.AddTo(write);
             foreach (string path in _record!.NodesOf(lease.Path))
             {
-                unit.Delete(path, -1);
+                write.Delete(path, -1);
             }
         }
     }

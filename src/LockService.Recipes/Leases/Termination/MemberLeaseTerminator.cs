@@ -38,16 +38,16 @@ internal sealed class MemberLeaseTerminator(
         BoundKeys? bound = null;
         while (true)
         {
-            var unit = new AtomicWrite(lease.Resource.Path);
-            bound?.AddTo(unit);
-            int before = unit.Operations.Count;
+            var write = new AtomicWrite(lease.Resource.Path);
+            bound?.AddTo(write);
+            int before = write.Operations.Count;
             for (int i = 0; i < nodes.Count; i++)
             {
-                EndingNotice.AddDeletion(unit, nodes[i], i == 0 ? ending.Version : -1, ending.Reason);
+                EndingNotice.AddDeletion(write, nodes[i], i == 0 ? ending.Version : -1, ending.Reason);
             }
 
-            outcome?.AddTo(unit, "true"u8);
-            CommitResult result = await pipelines.CommitAsync(unit, deadline, CancellationToken.None);
+            outcome?.AddTo(write, "true"u8);
+            CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
             if (result.Committed)
             {
                 metrics.Ended(lease.Resource.Path, ending, observer.Forget(lease.Path));
@@ -55,7 +55,7 @@ internal sealed class MemberLeaseTerminator(
                 return true;
             }
 
-            bool isLease = result.FailedIndex >= before && unit.Operations[result.FailedIndex].Path == lease.Path;
+            bool isLease = result.FailedIndex >= before && write.Operations[result.FailedIndex].Path == lease.Path;
             if (result.Part is not null || (isLease && result.Error is ErrorCode.NoNode or ErrorCode.BadVersion))
             {
                 if (result.Error == ErrorCode.NoNode)
@@ -94,8 +94,8 @@ internal sealed class MemberLeaseTerminator(
             {
                 await Task.Delay(s_idleTime, clock, lifetime.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _scheduledGroups.TryRemove(group, out _);
-                Stat? present = await store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None);
-                if (present is { ChildCount: 0 })
+                Stat? current = await store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None);
+                if (current is { ChildCount: 0 })
                 {
                     await pipelines.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None);
                 }

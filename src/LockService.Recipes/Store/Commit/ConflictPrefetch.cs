@@ -108,8 +108,8 @@ internal sealed class ConflictPrefetch
     }
 
     private static ErrorCode Compare(Stat? node, int version) =>
-        node is not { } present ? ErrorCode.NoNode
-        : version == -1 || version == present.Version ? ErrorCode.Ok
+        node is not { } current ? ErrorCode.NoNode
+        : version == -1 || version == current.Version ? ErrorCode.Ok
         : ErrorCode.BadVersion;
 
     private static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOf('/'))];

@@ -58,15 +58,15 @@ internal sealed class InstanceRegistry(
     {
         await NodeTree.EnsureAsync(client, _parent, default, stop);
         string path = $"{_parent}/{lifetime.Id}";
-        Stat? present = await client.ExistsAsync(path, stop);
-        if (present is { } stat && stat.EphemeralOwner != client.SessionId)
+        Stat? current = await client.ExistsAsync(path, stop);
+        if (current is { } stat && stat.EphemeralOwner != client.SessionId)
         {
             // The znode belongs to this instance's previous session and could disappear at any moment, so replace it.
             await client.DeleteAsync(path, stat.Version, stop);
-            present = null;
+            current = null;
         }
 
-        if (present is null)
+        if (current is null)
         {
             await client.CreateAsync(path, default, CreateMode.Ephemeral, cancellationToken: stop);
         }

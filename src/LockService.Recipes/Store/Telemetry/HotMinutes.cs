@@ -47,10 +47,10 @@ internal sealed class HotMinutes(TimeProvider clock)
     private Minute Present()
     {
         long number = clock.GetTimestamp() / _length;
-        Minute present = _minutes[0];
-        if (present.Number >= number)
+        Minute current = _minutes[0];
+        if (current.Number >= number)
         {
-            return present;
+            return current;
         }
 
         lock (_gate)
