@@ -12542,7 +12542,7 @@ components:
             code:
               const: wrong-kind
               type: string
-      description: The stored data cannot be read.
+      description: The stored data has an unknown format.
     ZooKeeperReply:
       required:
         - ensemble
@@ -12582,7 +12582,7 @@ components:
       description: An instance's connection to ZooKeeper.
   responses:
     lock-held-or-idempotency-in-progress-or-wrong-kind:
-      description: 'lock-held: The lock is held; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `lock-held`: The lock is held.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12598,7 +12598,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
@@ -12607,7 +12607,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     forbidden-or-forbidden-host-or-forbidden-origin:
-      description: 'forbidden: Permission denied; forbidden-host: The host name is not allowed; forbidden-origin: The origin is not allowed.'
+      description: "- `forbidden`: Permission denied.\n- `forbidden-host`: The host name is not allowed.\n- `forbidden-origin`: The origin is not allowed."
       content:
         application/problem+json:
           schema:
@@ -12627,7 +12627,7 @@ components:
             forbidden-origin:
               $ref: '#/components/examples/forbidden-origin'
     quota-exceeded-or-too-many-waiters:
-      description: 'quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters.'
+      description: "- `quota-exceeded`: Quota exceeded.\n- `too-many-waiters`: Too many waiters."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12647,7 +12647,7 @@ components:
             too-many-waiters:
               $ref: '#/components/examples/too-many-waiters'
     store-unavailable-or-draining:
-      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down.'
+      description: "- `store-unavailable`: ZooKeeper is not available.\n- `draining`: The instance is shutting down."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12667,7 +12667,7 @@ components:
             draining:
               $ref: '#/components/examples/draining'
     lease-lost:
-      description: 'lease-lost: The lease is lost.'
+      description: '- `lease-lost`: The lease is lost.'
       content:
         application/problem+json:
           schema:
@@ -12676,7 +12676,7 @@ components:
             lease-lost:
               $ref: '#/components/examples/lease-lost'
     too-large:
-      description: 'too-large: The request is too large.'
+      description: '- `too-large`: The request is too large.'
       content:
         application/problem+json:
           schema:
@@ -12685,7 +12685,7 @@ components:
             too-large:
               $ref: '#/components/examples/too-large'
     unsupported-media-type:
-      description: 'unsupported-media-type: Unsupported media type.'
+      description: '- `unsupported-media-type`: Unsupported media type.'
       content:
         application/problem+json:
           schema:
@@ -12694,7 +12694,7 @@ components:
             unsupported-media-type:
               $ref: '#/components/examples/unsupported-media-type'
     outcome-unknown:
-      description: 'outcome-unknown: The outcome is unknown.'
+      description: '- `outcome-unknown`: The outcome is unknown.'
       content:
         application/problem+json:
           schema:
@@ -12703,7 +12703,7 @@ components:
             outcome-unknown:
               $ref: '#/components/examples/outcome-unknown'
     idempotency-mismatch:
-      description: 'idempotency-mismatch: The idempotency key was used for a different request.'
+      description: '- `idempotency-mismatch`: The idempotency key was used for a different request.'
       content:
         application/problem+json:
           schema:
@@ -12712,7 +12712,7 @@ components:
             idempotency-mismatch:
               $ref: '#/components/examples/idempotency-mismatch'
     invalid-request:
-      description: 'invalid-request: The request is malformed or out of range.'
+      description: '- `invalid-request`: The request is malformed or out of range.'
       content:
         application/problem+json:
           schema:
@@ -12721,7 +12721,7 @@ components:
             invalid-request:
               $ref: '#/components/examples/invalid-request'
     unauthenticated:
-      description: 'unauthenticated: Authentication is required.'
+      description: '- `unauthenticated`: Authentication is required.'
       content:
         application/problem+json:
           schema:
@@ -12730,7 +12730,7 @@ components:
             unauthenticated:
               $ref: '#/components/examples/unauthenticated'
     internal-error:
-      description: 'internal-error: Internal server error.'
+      description: '- `internal-error`: Internal server error.'
       content:
         application/problem+json:
           schema:
@@ -12739,7 +12739,7 @@ components:
             internal-error:
               $ref: '#/components/examples/internal-error'
     quota-exceeded:
-      description: 'quota-exceeded: Quota exceeded.'
+      description: '- `quota-exceeded`: Quota exceeded.'
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12753,7 +12753,7 @@ components:
             quota-exceeded:
               $ref: '#/components/examples/quota-exceeded'
     idempotency-in-progress-or-wrong-kind:
-      description: 'idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12766,14 +12766,14 @@ components:
               - $ref: '#/components/schemas/IdempotencyInProgressProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-idempotency-in-progress-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `counter-out-of-range`: The counter is out of range.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12789,7 +12789,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
@@ -12798,7 +12798,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     queue-full-or-idempotency-in-progress-or-wrong-kind:
-      description: 'queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `queue-full`: The queue is full.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12814,7 +12814,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             queue-full:
               $ref: '#/components/examples/queue-full'
@@ -12823,7 +12823,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind:
-      description: 'lock-held: The lock is held; conversion-conflict: The lock cannot be converted; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `lock-held`: The lock is held.\n- `conversion-conflict`: The lock cannot be converted.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12842,7 +12842,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             lock-held:
               $ref: '#/components/examples/lock-held'
@@ -12853,7 +12853,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     wrong-kind:
-      description: 'wrong-kind: The stored data cannot be read.'
+      description: '- `wrong-kind`: The stored data has an unknown format.'
       content:
         application/problem+json:
           schema:
@@ -12862,7 +12862,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     not-elected-or-idempotency-in-progress-or-wrong-kind:
-      description: 'not-elected: The candidate was not elected; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `not-elected`: The candidate was not elected.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12878,7 +12878,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             not-elected:
               $ref: '#/components/examples/not-elected'
@@ -12887,7 +12887,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     precondition-failed:
-      description: 'precondition-failed: Precondition failed.'
+      description: '- `precondition-failed`: Precondition failed.'
       content:
         application/problem+json:
           schema:
@@ -12896,7 +12896,7 @@ components:
             precondition-failed:
               $ref: '#/components/examples/precondition-failed'
     not-found:
-      description: 'not-found: Not found.'
+      description: '- `not-found`: Not found.'
       content:
         application/problem+json:
           schema:
@@ -12905,7 +12905,7 @@ components:
             not-found:
               $ref: '#/components/examples/not-found'
     in-use-or-idempotency-in-progress-or-wrong-kind:
-      description: 'in-use: The semaphore is in use; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `in-use`: The semaphore is in use.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12921,7 +12921,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             in-use:
               $ref: '#/components/examples/in-use'
@@ -12930,7 +12930,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     no-permits-or-limit-mismatch-or-idempotency-in-progress-or-wrong-kind:
-      description: 'no-permits: There are not enough free permits; limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `no-permits`: There are not enough free permits.\n- `limit-mismatch`: The limit differs from the one in effect.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12949,7 +12949,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             no-permits:
               $ref: '#/components/examples/no-permits'
@@ -12960,7 +12960,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     group-full-or-name-taken-or-idempotency-in-progress-or-wrong-kind:
-      description: 'group-full: The group is full; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `group-full`: The group is full.\n- `name-taken`: The name is used by another principal.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -12979,7 +12979,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             group-full:
               $ref: '#/components/examples/group-full'
@@ -12990,7 +12990,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     limit-mismatch-or-idempotency-in-progress-or-wrong-kind:
-      description: 'limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `limit-mismatch`: The limit differs from the one in effect.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13006,7 +13006,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             limit-mismatch:
               $ref: '#/components/examples/limit-mismatch'
@@ -13015,7 +13015,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     too-few-members-or-wrong-kind:
-      description: 'too-few-members: There are too few members; wrong-kind: The stored data cannot be read.'
+      description: "- `too-few-members`: There are too few members.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13028,14 +13028,14 @@ components:
               - $ref: '#/components/schemas/TooFewMembersProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             too-few-members:
               $ref: '#/components/examples/too-few-members'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; wrong-kind: The stored data cannot be read.'
+      description: "- `counter-out-of-range`: The counter is out of range.\n- `wrong-kind`: The stored data has an unknown format."
       content:
         application/problem+json:
           schema:
@@ -13043,14 +13043,14 @@ components:
               - $ref: '#/components/schemas/CounterOutOfRangeProblem'
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind:
-      description: 'barrier-incomplete: Not all participants arrived in time; limit-mismatch: The limit differs from the one in effect; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `barrier-incomplete`: Not all participants arrived in time.\n- `limit-mismatch`: The limit differs from the one in effect.\n- `name-taken`: The name is used by another principal.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13072,7 +13072,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             barrier-incomplete:
               $ref: '#/components/examples/barrier-incomplete'
@@ -13085,7 +13085,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     not-loaded-or-idempotency-in-progress-or-wrong-kind:
-      description: 'not-loaded: The value is still being computed; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `not-loaded`: The value is still being computed.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13101,7 +13101,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             not-loaded:
               $ref: '#/components/examples/not-loaded'
@@ -13110,7 +13110,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     rate-limited-or-quota-exceeded-or-too-many-waiters:
-      description: 'rate-limited: Rate limit exceeded; quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters.'
+      description: "- `rate-limited`: Rate limit exceeded.\n- `quota-exceeded`: Quota exceeded.\n- `too-many-waiters`: Too many waiters."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13135,7 +13135,7 @@ components:
             too-many-waiters:
               $ref: '#/components/examples/too-many-waiters'
     stale-token-or-idempotency-in-progress-or-wrong-kind:
-      description: 'stale-token: The fencing token is stale; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `stale-token`: The fencing token is stale.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13151,7 +13151,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             stale-token:
               $ref: '#/components/examples/stale-token'
@@ -13160,7 +13160,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     message-not-found:
-      description: 'message-not-found: The message was not found.'
+      description: '- `message-not-found`: The message was not found.'
       content:
         application/problem+json:
           schema:
@@ -13169,7 +13169,7 @@ components:
             message-not-found:
               $ref: '#/components/examples/message-not-found'
     message-leased-or-idempotency-in-progress-or-wrong-kind:
-      description: 'message-leased: The message is leased; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `message-leased`: The message is leased.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13185,7 +13185,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             message-leased:
               $ref: '#/components/examples/message-leased'
@@ -13194,7 +13194,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind:
-      description: 'counter-out-of-range: The counter is out of range; stale-token: The fencing token is stale; queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read.'
+      description: "- `counter-out-of-range`: The counter is out of range.\n- `stale-token`: The fencing token is stale.\n- `queue-full`: The queue is full.\n- `idempotency-in-progress`: A request with this idempotency key is in progress.\n- `wrong-kind`: The stored data has an unknown format."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13216,7 +13216,7 @@ components:
                 description: A request with this idempotency key is in progress.
               - allOf:
                   - $ref: '#/components/schemas/WrongKindProblem'
-                description: The stored data cannot be read.
+                description: The stored data has an unknown format.
           examples:
             counter-out-of-range:
               $ref: '#/components/examples/counter-out-of-range'
@@ -13229,7 +13229,7 @@ components:
             wrong-kind:
               $ref: '#/components/examples/wrong-kind'
     state-locked:
-      description: 'state-locked: The state is locked.'
+      description: '- `state-locked`: The state is locked.'
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13243,7 +13243,7 @@ components:
             state-locked:
               $ref: '#/components/examples/state-locked'
     store-unavailable-or-draining-or-idempotency-in-progress:
-      description: 'store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: A request with this idempotency key is in progress.'
+      description: "- `store-unavailable`: ZooKeeper is not available.\n- `draining`: The instance is shutting down.\n- `idempotency-in-progress`: A request with this idempotency key is in progress."
       headers:
         Retry-After:
           description: 'The suggested delay before a retry, in seconds.'
@@ -13268,7 +13268,7 @@ components:
             idempotency-in-progress:
               $ref: '#/components/examples/idempotency-in-progress-503'
     forbidden-host:
-      description: 'forbidden-host: The host name is not allowed.'
+      description: '- `forbidden-host`: The host name is not allowed.'
       content:
         application/problem+json:
           schema:
@@ -13307,10 +13307,10 @@ components:
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
         retryAfterMs: 1000
     wrong-kind:
-      summary: The stored data cannot be read
+      summary: The stored data has an unknown format
       value:
         type: /problems/wrong-kind
-        title: The stored data cannot be read
+        title: The stored data has an unknown format
         status: 409
         detail: The stored data is not valid for 'counters'. Another program or a newer version wrote it. DELETE the resource to discard it.
         code: wrong-kind

@@ -4348,7 +4348,7 @@ export interface components {
             /** @description Whether the graph was too large to return in full. */
             truncated: boolean;
         };
-        /** @description The stored data cannot be read. */
+        /** @description The stored data has an unknown format. */
         WrongKindProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "wrong-kind";
@@ -4371,7 +4371,11 @@ export interface components {
         };
     };
     responses: {
-        /** @description lock-held: The lock is held; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `lock-held`: The lock is held.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "lock-held-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4382,7 +4386,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description forbidden: Permission denied; forbidden-host: The host name is not allowed; forbidden-origin: The origin is not allowed. */
+        /**
+         * @description - `forbidden`: Permission denied.
+         *     - `forbidden-host`: The host name is not allowed.
+         *     - `forbidden-origin`: The origin is not allowed.
+         */
         "forbidden-or-forbidden-host-or-forbidden-origin": {
             headers: {
                 [name: string]: unknown;
@@ -4391,7 +4399,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["ForbiddenProblem"] | components["schemas"]["ForbiddenHostProblem"] | components["schemas"]["ForbiddenOriginProblem"];
             };
         };
-        /** @description quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters. */
+        /**
+         * @description - `quota-exceeded`: Quota exceeded.
+         *     - `too-many-waiters`: Too many waiters.
+         */
         "quota-exceeded-or-too-many-waiters": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4402,7 +4413,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["QuotaExceededProblem"] | components["schemas"]["TooManyWaitersProblem"];
             };
         };
-        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down. */
+        /**
+         * @description - `store-unavailable`: ZooKeeper is not available.
+         *     - `draining`: The instance is shutting down.
+         */
         "store-unavailable-or-draining": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4413,7 +4427,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"];
             };
         };
-        /** @description lease-lost: The lease is lost. */
+        /** @description - `lease-lost`: The lease is lost. */
         "lease-lost": {
             headers: {
                 [name: string]: unknown;
@@ -4422,7 +4436,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["LeaseLostProblem"];
             };
         };
-        /** @description too-large: The request is too large. */
+        /** @description - `too-large`: The request is too large. */
         "too-large": {
             headers: {
                 [name: string]: unknown;
@@ -4431,7 +4445,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["TooLargeProblem"];
             };
         };
-        /** @description unsupported-media-type: Unsupported media type. */
+        /** @description - `unsupported-media-type`: Unsupported media type. */
         "unsupported-media-type": {
             headers: {
                 [name: string]: unknown;
@@ -4440,7 +4454,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["UnsupportedMediaTypeProblem"];
             };
         };
-        /** @description outcome-unknown: The outcome is unknown. */
+        /** @description - `outcome-unknown`: The outcome is unknown. */
         "outcome-unknown": {
             headers: {
                 [name: string]: unknown;
@@ -4449,7 +4463,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["OutcomeUnknownProblem"];
             };
         };
-        /** @description idempotency-mismatch: The idempotency key was used for a different request. */
+        /** @description - `idempotency-mismatch`: The idempotency key was used for a different request. */
         "idempotency-mismatch": {
             headers: {
                 [name: string]: unknown;
@@ -4458,7 +4472,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["IdempotencyMismatchProblem"];
             };
         };
-        /** @description invalid-request: The request is malformed or out of range. */
+        /** @description - `invalid-request`: The request is malformed or out of range. */
         "invalid-request": {
             headers: {
                 [name: string]: unknown;
@@ -4467,7 +4481,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["InvalidRequestProblem"];
             };
         };
-        /** @description unauthenticated: Authentication is required. */
+        /** @description - `unauthenticated`: Authentication is required. */
         unauthenticated: {
             headers: {
                 [name: string]: unknown;
@@ -4476,7 +4490,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["UnauthenticatedProblem"];
             };
         };
-        /** @description internal-error: Internal server error. */
+        /** @description - `internal-error`: Internal server error. */
         "internal-error": {
             headers: {
                 [name: string]: unknown;
@@ -4485,7 +4499,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["InternalErrorProblem"];
             };
         };
-        /** @description quota-exceeded: Quota exceeded. */
+        /** @description - `quota-exceeded`: Quota exceeded. */
         "quota-exceeded": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4496,7 +4510,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["QuotaExceededProblem"];
             };
         };
-        /** @description idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4507,7 +4524,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description counter-out-of-range: The counter is out of range; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `counter-out-of-range`: The counter is out of range.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "counter-out-of-range-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4518,7 +4539,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `queue-full`: The queue is full.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "queue-full-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4529,7 +4554,12 @@ export interface components {
                 "application/problem+json": components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description lock-held: The lock is held; conversion-conflict: The lock cannot be converted; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `lock-held`: The lock is held.
+         *     - `conversion-conflict`: The lock cannot be converted.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4540,7 +4570,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["ConversionConflictProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description wrong-kind: The stored data cannot be read. */
+        /** @description - `wrong-kind`: The stored data has an unknown format. */
         "wrong-kind": {
             headers: {
                 [name: string]: unknown;
@@ -4549,7 +4579,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description not-elected: The candidate was not elected; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `not-elected`: The candidate was not elected.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "not-elected-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4560,7 +4594,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotElectedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description precondition-failed: Precondition failed. */
+        /** @description - `precondition-failed`: Precondition failed. */
         "precondition-failed": {
             headers: {
                 [name: string]: unknown;
@@ -4569,7 +4603,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["PreconditionFailedProblem"];
             };
         };
-        /** @description not-found: Not found. */
+        /** @description - `not-found`: Not found. */
         "not-found": {
             headers: {
                 [name: string]: unknown;
@@ -4578,7 +4612,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotFoundProblem"];
             };
         };
-        /** @description in-use: The semaphore is in use; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `in-use`: The semaphore is in use.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "in-use-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4589,7 +4627,12 @@ export interface components {
                 "application/problem+json": components["schemas"]["InUseProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description no-permits: There are not enough free permits; limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `no-permits`: There are not enough free permits.
+         *     - `limit-mismatch`: The limit differs from the one in effect.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "no-permits-or-limit-mismatch-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4600,7 +4643,12 @@ export interface components {
                 "application/problem+json": components["schemas"]["NoPermitsProblem"] | components["schemas"]["LimitMismatchProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description group-full: The group is full; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `group-full`: The group is full.
+         *     - `name-taken`: The name is used by another principal.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "group-full-or-name-taken-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4611,7 +4659,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["GroupFullProblem"] | components["schemas"]["NameTakenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `limit-mismatch`: The limit differs from the one in effect.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "limit-mismatch-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4622,7 +4674,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["LimitMismatchProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description too-few-members: There are too few members; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `too-few-members`: There are too few members.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "too-few-members-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4633,7 +4688,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["TooFewMembersProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description counter-out-of-range: The counter is out of range; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `counter-out-of-range`: The counter is out of range.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "counter-out-of-range-or-wrong-kind": {
             headers: {
                 [name: string]: unknown;
@@ -4642,7 +4700,13 @@ export interface components {
                 "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description barrier-incomplete: Not all participants arrived in time; limit-mismatch: The limit differs from the one in effect; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `barrier-incomplete`: Not all participants arrived in time.
+         *     - `limit-mismatch`: The limit differs from the one in effect.
+         *     - `name-taken`: The name is used by another principal.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4653,7 +4717,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["BarrierIncompleteProblem"] | components["schemas"]["LimitMismatchProblem"] | components["schemas"]["NameTakenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description not-loaded: The value is still being computed; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `not-loaded`: The value is still being computed.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "not-loaded-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4664,7 +4732,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotLoadedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description rate-limited: Rate limit exceeded; quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters. */
+        /**
+         * @description - `rate-limited`: Rate limit exceeded.
+         *     - `quota-exceeded`: Quota exceeded.
+         *     - `too-many-waiters`: Too many waiters.
+         */
         "rate-limited-or-quota-exceeded-or-too-many-waiters": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4675,7 +4747,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["RateLimitedProblem"] | components["schemas"]["QuotaExceededProblem"] | components["schemas"]["TooManyWaitersProblem"];
             };
         };
-        /** @description stale-token: The fencing token is stale; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `stale-token`: The fencing token is stale.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "stale-token-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4686,7 +4762,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["StaleTokenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description message-not-found: The message was not found. */
+        /** @description - `message-not-found`: The message was not found. */
         "message-not-found": {
             headers: {
                 [name: string]: unknown;
@@ -4695,7 +4771,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["MessageNotFoundProblem"];
             };
         };
-        /** @description message-leased: The message is leased; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `message-leased`: The message is leased.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "message-leased-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4706,7 +4786,13 @@ export interface components {
                 "application/problem+json": components["schemas"]["MessageLeasedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description counter-out-of-range: The counter is out of range; stale-token: The fencing token is stale; queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        /**
+         * @description - `counter-out-of-range`: The counter is out of range.
+         *     - `stale-token`: The fencing token is stale.
+         *     - `queue-full`: The queue is full.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         *     - `wrong-kind`: The stored data has an unknown format.
+         */
         "counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4717,7 +4803,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["StaleTokenProblem"] | components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description state-locked: The state is locked. */
+        /** @description - `state-locked`: The state is locked. */
         "state-locked": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4728,7 +4814,11 @@ export interface components {
                 "application/problem+json": components["schemas"]["StateLockedProblem"];
             };
         };
-        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: A request with this idempotency key is in progress. */
+        /**
+         * @description - `store-unavailable`: ZooKeeper is not available.
+         *     - `draining`: The instance is shutting down.
+         *     - `idempotency-in-progress`: A request with this idempotency key is in progress.
+         */
         "store-unavailable-or-draining-or-idempotency-in-progress": {
             headers: {
                 /** @description The suggested delay before a retry, in seconds. */
@@ -4739,7 +4829,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"] | components["schemas"]["IdempotencyInProgressProblem"];
             };
         };
-        /** @description forbidden-host: The host name is not allowed. */
+        /** @description - `forbidden-host`: The host name is not allowed. */
         "forbidden-host": {
             headers: {
                 [name: string]: unknown;
