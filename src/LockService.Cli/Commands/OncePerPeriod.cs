@@ -157,7 +157,7 @@ internal sealed class OncePerPeriod
         bool HasWaitEnded() => _options.Wait != Timeout.InfiniteTimeSpan && TimeProvider.System.GetElapsedTime(start) >= _options.Wait;
     }
 
-    /// <summary>Step 4.</summary>
+    /// <summary>Tells the waiting clients that the command has succeeded, so that none of them runs it again after the release.</summary>
     private async Task DismissWaitersAsync(Locks locks, LockHandle held, TimeSpan remainingHold, CancellationToken stop)
     {
         using var timeout = new CancellationTokenSource(s_maxDismissal, TimeProvider.System);

@@ -150,8 +150,8 @@ public sealed class ConfigurationRecipe
             },
             request
         );
-        // Check the state before the rejection. A retry can set the rejection when it is evaluated against the current key, and then still
-        // return the first attempt's success from the idempotency record.
+        // A returned state takes precedence over a rejection. On a retry, the callback may set the rejection because the first attempt has
+        // already changed the value, while the call returns that attempt's success from the idempotency record.
         return state is null ? rejection! : new RollBackResult.Done(state);
     }
 

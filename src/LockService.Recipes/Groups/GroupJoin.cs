@@ -88,7 +88,7 @@ internal sealed class GroupJoin(
             return null;
         }
 
-        // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
+        // The lease may have started as soon as the write was sent, so a slow commit could confirm a lease that has nearly expired.
         TimeSpan age = clock.GetElapsedTime(_sentAt);
         if (age > options.Ttl / 2)
         {

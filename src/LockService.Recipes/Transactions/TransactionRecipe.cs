@@ -234,8 +234,8 @@ public sealed class TransactionRecipe
     }
 
     /// <summary>
-    /// Runs the transaction in rounds of a few attempts. Between rounds it releases its local access to the resources, so that a
-    /// transaction that keeps losing to other instances does not starve the simpler local writes behind it.
+    /// Runs the transaction in rounds of a few attempts. During a round, this instance's other writes to the same resources wait. They run
+    /// between the rounds, so that a transaction that keeps getting version conflicts from other instances does not starve them.
     /// </summary>
     private async Task<CommitResult?> ChangeAsync(
         IReadOnlyCollection<TransactionParticipant> parts,

@@ -7,7 +7,7 @@ namespace LockService.Recipes.Tests.Fences;
 public sealed class FenceTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
-    public async Task Fence_rejects_a_token_lower_than_one_passed_through_any_instance()
+    public async Task Fence_rejects_a_token_below_the_highest_that_any_instance_has_accepted()
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);

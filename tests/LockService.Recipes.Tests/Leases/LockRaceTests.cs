@@ -53,7 +53,7 @@ public sealed class LockRaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Multilock_release_succeeds_after_a_rejected_release_and_a_change_to_its_bound_key(bool inTransaction) =>
+    public Task Multilock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(bool inTransaction) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();

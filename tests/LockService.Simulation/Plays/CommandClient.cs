@@ -5,8 +5,8 @@ using LockService.Simulation.Clients;
 namespace LockService.Simulation.Plays;
 
 /// <summary>
-/// Sends commands for the workloads. A command with an idempotency key is retried at other instances until its outcome is known; any other
-/// command is sent once.
+/// Sends commands for the workloads. A command with an idempotency key is retried at other instances until its outcome is known, the
+/// client disconnects, or half of the key's retention has passed. Any other command is sent once.
 /// </summary>
 internal sealed class CommandClient(Cluster cluster, string scope)
 {

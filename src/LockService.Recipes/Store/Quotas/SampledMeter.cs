@@ -25,8 +25,8 @@ namespace LockService.Recipes.Store.Quotas;
 internal sealed class SampledMeter : UsageMeter
 {
     /// <summary>
-    /// The maximum number of samples that wait to be stored, which bounds the memory while ZooKeeper is unavailable. Further samples can be
-    /// dropped, because this many already represent more than the limit.
+    /// The maximum number of samples that wait to be stored, which bounds the memory while ZooKeeper is unavailable. Further samples are
+    /// dropped. That is safe because a full quota is about 1,024 samples, so the pending samples alone already exceed the quota.
     /// </summary>
     private const int MaxPending = 4_096;
 

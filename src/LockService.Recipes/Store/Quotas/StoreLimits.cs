@@ -83,7 +83,10 @@ internal sealed class StoreLimits(CoordinationOptions options)
     /// </summary>
     private long UsableBytes => IsEmbedded ? MemoryBytes * 8 / 10 : Math.Max(MemoryBytes / 4, (MemoryBytes - ServerOverheadBytes) * 4 / 10);
 
-    /// <summary>The number of message bodies to read in one request. A server holds three copies of a response in memory.</summary>
+    /// <summary>
+    /// The number of message bodies to read in one request: one per 16 MB of ZooKeeper's heap, from 1 to 20. It is kept low because a server
+    /// holds three copies of each response in memory.
+    /// </summary>
     internal static int BodiesAtOnce(CoordinationOptions options) => Math.Clamp(options.ZooKeeperMegabytes / 16, 1, 20);
 
     /// <summary>The part of a limit that one account may use.</summary>
@@ -93,8 +96,8 @@ internal sealed class StoreLimits(CoordinationOptions options)
     internal long BytesPerSecond(int instances) => _options.DataMegabytesPerSecond * 1024L * 1024 / instances;
 
     /// <summary>
-    /// One instance's part of the memory in which a ZooKeeper server keeps its latest transactions
-    /// (<see cref="Commit.RecentTransactions"/>). The embedded store keeps none.
+    /// The most bytes that one instance's writes may occupy in a ZooKeeper server's cache of recent transactions
+    /// (<see cref="Commit.RecentTransactions"/>). Unlimited for the embedded store, which has no such cache.
     /// </summary>
     internal long RecentTransactionBytes(int instances) => IsEmbedded ? long.MaxValue : MemoryBytes / 25 / instances;
 

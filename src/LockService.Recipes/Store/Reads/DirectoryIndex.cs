@@ -106,7 +106,10 @@ internal sealed class DirectoryIndex : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>Step 1. It continues when the request that started it times out, so that a retry finds the index loaded.</summary>
+    /// <summary>
+    /// Adds the watch and then lists the directory. Keeps running even if the request that started it times out, so that a retry finds the
+    /// index loaded.
+    /// </summary>
     private async Task<PersistentWatch> LoadAsync()
     {
         // The buffer must not overflow: a reader could find it empty after the events were discarded and before the gap was reported.
@@ -142,7 +145,7 @@ internal sealed class DirectoryIndex : IAsyncDisposable
         }
     }
 
-    /// <summary>Step 2.</summary>
+    /// <summary>Applies the watch events that have arrived to the set of names.</summary>
     /// <returns>False if the index is closed.</returns>
     private bool TryApplyEvents(PersistentWatch watch)
     {

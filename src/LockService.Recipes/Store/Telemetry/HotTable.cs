@@ -81,7 +81,7 @@ internal sealed class HotTable
 
         internal int Hash { get; init; }
 
-        /// <summary>The sum of the weights, including the rank inherited from the evicted entry. It never underestimates.</summary>
+        /// <summary>An upper bound on the resource's total usage: what was added for it, plus the rank of the entry that it replaced.</summary>
         internal long Rank { get; set; }
 
         /// <summary>The usage since the resource entered the table.</summary>
