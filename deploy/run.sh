@@ -38,7 +38,7 @@ fi
 (umask 077 && mkdir -p "$data")
 { cat "$repository/deploy/zoo.cfg" && printf 'dataDir=%s\nclientPort=%s\n' "$data" "$port"; } > "$data/zoo.cfg"
 
-# The service stops first, because it needs ZooKeeper to shut down gracefully.
+# Stop the service first: its graceful shutdown needs a running ZooKeeper.
 # shellcheck disable=SC2317 # Called by the trap.
 stop() {
   trap '' HUP INT TERM

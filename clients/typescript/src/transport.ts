@@ -41,7 +41,10 @@ export class Attempt {
     return this.#controller.signal;
   }
 
-  /** Reports upload progress. `uploadAllowanceMs` is extra time for data that has been handed over but may still be in transit. */
+  /**
+   * Call before sending each part of the request. Restarts the response timeout, extended by `uploadAllowanceMs` for bytes that may
+   * still be in the socket's buffer.
+   */
   sending(uploadAllowanceMs: number): void {
     this.mayHaveBeenSent = true;
     this.restartTimer(this.#responseTimeoutMs + uploadAllowanceMs);

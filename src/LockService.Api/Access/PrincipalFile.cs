@@ -83,7 +83,7 @@ internal sealed record PrincipalFile
                 Require(
                     Permission.Parse(permission) is not null,
                     principal,
-                    $"'{permission}' is not a permission, such as 'use locks/{principal.Name}.*' or 'read *'."
+                    $"'{permission}' is not a permission. Valid examples are 'use locks/{principal.Name}.*' and 'read *'."
                 );
             }
         }

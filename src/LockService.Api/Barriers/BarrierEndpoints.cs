@@ -76,7 +76,8 @@ internal static class BarrierEndpoints
             ArriveResult.Incomplete rejection => new BarrierIncomplete(command.Name, rejection),
             ArriveResult.PartiesMismatch(var parties) => new LimitMismatch(
                 parties,
-                $"The participants at the barrier '{command.Name}' are waiting for {parties} parties."
+                $"The participants that already wait at the barrier '{command.Name}' use parties={parties}, but the request has "
+                    + "a different number. All participants must send the same number."
             ),
             var result => throw new InvalidOperationException($"Unknown result {result}."),
         };

@@ -29,6 +29,7 @@ internal sealed class NotElected : ProblemResult, IEndpointMetadataProvider
 
     private static string DetailOf(string name, ElectionLeader? leader) =>
         leader is null
-            ? $"Another candidate was about to become the leader of the election '{name}'."
+            ? $"The election '{name}' has no leader at the moment, but another candidate is next in line. Campaign again, or set "
+                + "waitMs to wait for your turn."
             : $"The leader of the election '{name}' is '{leader.Candidate}'.";
 }

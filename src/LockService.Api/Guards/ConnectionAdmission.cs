@@ -210,7 +210,7 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
             1,
             LogLevel.Warning,
             "Too many connections have not sent a request, so idle ones are being closed. One of them came from {Address}. If "
-                + "this warning keeps naming that address and it is not one of your clients, block it"
+                + "this warning keeps naming that address and it is not one of your clients, block the address"
         )]
         internal static partial void Full(ILogger log, IPAddress address);
     }

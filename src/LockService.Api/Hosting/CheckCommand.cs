@@ -125,7 +125,7 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         report.Check(
             memory >= 2 * node.MaxBytes,
             $"The process's heap limit is {memory >> 20} MiB, and the embedded store may use {node.MaxBytes >> 20} MiB.",
-            "The process can run out of memory if clients fill the store. Allow it three times as much memory as "
+            "The process can run out of memory if clients fill the store. Give the process three times as much memory as "
                 + "LockService__EmbeddedMaxMegabytes."
         );
         if (node.Directory is not { } directory)

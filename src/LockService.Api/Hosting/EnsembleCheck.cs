@@ -36,7 +36,8 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             report.Check(
                 client.SessionTimeout == options.SessionTimeout,
                 $"ZooKeeper grants a session timeout of {client.SessionTimeout.TotalMilliseconds} ms.",
-                $"LockService__SessionTimeoutMs asks for {options.SessionTimeout.TotalMilliseconds}. Servers allow 2 to 20 ticks, unless minSessionTimeout and maxSessionTimeout are set."
+                $"LockService__SessionTimeoutMs asks for {options.SessionTimeout.TotalMilliseconds} ms. ZooKeeper limits the session "
+                    + "timeout to between 2 and 20 times its tickTime, unless minSessionTimeout and maxSessionTimeout are set."
             );
             await CheckAccessAsync(client).WaitAsync(_timeout, clock);
             // A check-only transaction changes nothing, but is written to a quorum of disks like any other.
@@ -96,7 +97,7 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
                 report.Check(
                     session.TotalMilliseconds >= FewestTicks * tick,
                     $"{server} has a tick time of {tick} ms.",
-                    $"A session timeout of fewer than {FewestTicks} ticks may expire when a server fails. Raise "
+                    $"With a session timeout of fewer than {FewestTicks} ticks, the session may expire when a server fails. Raise "
                         + $"LockService__SessionTimeoutMs to {FewestTicks * tick}."
                 );
             }

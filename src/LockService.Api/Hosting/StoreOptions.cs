@@ -139,7 +139,8 @@ internal sealed partial class StoreOptions : IValidatableObject
         {
             yield return Setting.Error(
                 nameof(Bridges),
-                $"'{entry}' is not like shared-*=kazoo:/app/locks. Valid recipes: {string.Join(", ", Enum.GetNames<NativeRecipe>())}. "
+                $"'{entry}' must have the form NAMES=RECIPE:ZNODE-PATH, such as shared-*=kazoo:/app/locks. "
+                    + $"Valid recipes: {string.Join(", ", Enum.GetNames<NativeRecipe>())}. "
                     + "The znode path must be outside Root."
             );
         }
@@ -174,11 +175,11 @@ internal sealed partial class StoreOptions : IValidatableObject
         return (Store, ZooKeeper) switch
         {
             (null, null) when ListenAddresses.FindOpen(configuration) is { } address =>
-                $"it must be set when other machines can connect, as at {address}. {Choices}",
+                $"it must be set when other machines can connect, and this instance listens at {address}. {Choices}",
             (StoreKind.ZooKeeper, null) => $"it is 'zookeeper', but no servers are named. {Choices}",
             (StoreKind.Embedded or StoreKind.Memory, not null) =>
                 $"it is '{Store.ToString()!.ToLowerInvariant()}', but LockService__ZooKeeper={ZooKeeper} is set, too. "
-                    + "Remove that, or set LockService__Store=zookeeper.",
+                    + "Remove LockService__ZooKeeper, or set LockService__Store=zookeeper.",
             _ => null,
         };
     }

@@ -73,7 +73,8 @@ internal sealed class ZooKeeperSecurityOptions : IValidatableObject
             errors.Add(
                 Setting.Error(
                     nameof(ZooKeeperPasswordsInClear),
-                    $"passwords are not sent without {nameof(ZooKeeperTls)}=true. Set this to true only if the network is trusted."
+                    $"passwords are not sent without {nameof(ZooKeeperTls)}=true. Enable TLS or, only if the network is "
+                        + $"trusted, set {nameof(ZooKeeperPasswordsInClear)}=true to send them unencrypted."
                 )
             );
         }
@@ -160,7 +161,7 @@ internal sealed class ZooKeeperSecurityOptions : IValidatableObject
             }
             catch (ArgumentException e) when (e.ParamName == "user")
             {
-                return Setting.Error($"{prefix}User", $"'{user}' is not printable ASCII without a colon.");
+                return Setting.Error($"{prefix}User", $"'{user}' must be printable ASCII and must not contain a colon.");
             }
             catch (ArgumentException)
             {

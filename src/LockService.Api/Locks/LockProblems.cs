@@ -72,7 +72,8 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
     internal static string Closed(LockState state) =>
         state.LastOwner is { } owner
             ? $"The lock '{state.Name}' was released by '{owner}', but is unavailable until its minimum hold time has elapsed."
-            : $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was revoked.";
+            : $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was revoked. Nobody can acquire the "
+                + "lock until the delay has elapsed.";
 
     private static LockHeldProblem FieldsOf(LockState state) =>
         new() { Holders = [.. state.Holders.Select(holder => holder.ToReply())], QueueLength = state.QueueLength };
@@ -81,7 +82,8 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
         state.Holders switch
         {
             [] when state.Closed is not null => Closed(state),
-            [] => $"The lock '{state.Name}' was about to be granted to another waiter.",
+            [] => $"The lock '{state.Name}' has no holder at the moment, but another waiter is next in line. Retry, or set waitMs to "
+                + "wait for your turn.",
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
             [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.HolderCount - 1} more.",
         };
@@ -119,6 +121,7 @@ internal sealed class LocksHeld : ProblemResult, IEndpointMetadataProvider
 
         return states.FirstOrDefault(state => state.Closed is not null) is { } closed
             ? LockHeld.Closed(closed)
-            : "The locks were about to be granted to another waiter.";
+            : "The locks have no holder at the moment, but another waiter is next in line for at least one of them. Retry, or set "
+                + "waitMs to wait for your turn.";
     }
 }

@@ -41,7 +41,8 @@ internal sealed class RateLimited : ProblemResult, IEndpointMetadataProvider
 internal sealed class RateLimitNotFound(string name)
     : ProblemResult(
         ProblemKind.NotFound,
-        $"The rate limit '{name}' does not exist: it was never used, or all of its tokens are available again."
+        $"The rate limit '{name}' does not exist. A rate limit exists only from its first use until all of its tokens "
+            + "are available again."
     ),
         IEndpointMetadataProvider
 {

@@ -174,7 +174,8 @@ internal static class BodyDiagnosis
         catch (JsonException e)
         {
             throw Malformed(
-                $"The body is not JSON, or nested deeper than {ContractJson.MaxDepth} levels: see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."
+                $"The body is not JSON, or is nested deeper than {ContractJson.MaxDepth} levels: "
+                    + $"see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."
             );
         }
     }

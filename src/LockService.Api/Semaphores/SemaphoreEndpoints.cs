@@ -103,7 +103,7 @@ internal static class SemaphoreEndpoints
             ),
             PermitResult.LimitConflict { Limit: var limit } => new LimitMismatch(
                 limit,
-                $"The semaphore '{command.Name}' has {limit} permits."
+                $"The semaphore '{command.Name}' has {limit} permits, but the request specifies a different limit."
             ),
             PermitResult.NotFound => new SemaphoreNotFound(command.Name),
             _ => new LeaseLost(),

@@ -30,5 +30,5 @@ internal sealed class StateLocked(LockState state)
     private static string DetailOf(LockState state) =>
         state.Holders is [var holder, ..]
             ? $"The lock '{state.Name}' is held by '{holder.Owner}'."
-            : $"The lock '{state.Name}' is not free.";
+            : $"The lock '{state.Name}' has no holder at the moment, but cannot be acquired yet. Retry later.";
 }

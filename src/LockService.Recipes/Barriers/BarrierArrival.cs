@@ -297,7 +297,7 @@ internal sealed class BarrierArrival(
         catch (CoordinationException e) when (e is not IdempotencyInProgressException)
         {
             LeaveInBackground();
-            throw new EffectUnknownException("The wait timed out, and it is unknown whether the last participant arrived first.", e);
+            throw new EffectUnknownException("The wait timed out, and it is unknown whether all participants had arrived by then.", e);
         }
     }
 

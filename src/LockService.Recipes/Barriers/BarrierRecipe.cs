@@ -119,7 +119,7 @@ public sealed class BarrierRecipe
             async (outcome, deadline) =>
                 await _outcomes.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline) is { } ending
                     ? (new ArriveResult.Passed(BarrierGeneration.Of(name, ending)), true)
-                    : throw new EffectUnknownException("The request passed the barrier, but the record of its generation has expired.")
+                    : throw new EffectUnknownException("The request passed the barrier, but the stored result has since expired.")
         );
     }
 

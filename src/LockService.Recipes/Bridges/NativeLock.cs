@@ -64,7 +64,7 @@ internal sealed class NativeLock(
 
             if (result.Error != ErrorCode.NoNode)
             {
-                throw new StoreUnavailableException($"ZooKeeper rejected the contender znode of a bridged lock: {result.Error}.");
+                throw new StoreUnavailableException($"ZooKeeper rejected a znode for the Curator or kazoo lock: {result.Error}.");
             }
 
             await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline);
@@ -79,7 +79,7 @@ internal sealed class NativeLock(
     {
         NativeContender[] all = await ListAsync(CancellationToken.None);
         NativeContender own = Array.Find(all, one => one.Name.StartsWith(contender, StringComparison.Ordinal))
-            ?? throw new StoreUnavailableException("The contender znode of the bridged lock was deleted, so the queue position is lost.");
+            ?? throw new StoreUnavailableException("The request lost its queue position: its znode in the Curator or kazoo lock is gone.");
         return Array.Exists(all, one => one.IsNearOverflow)
             ? throw new StoreUnavailableException(
                 $"ZooKeeper is running out of sequence numbers in {_path}. Delete that znode to reset them."

@@ -62,7 +62,7 @@ internal sealed class Crontab
         }
         catch (MissingSeedException)
         {
-            error = "The 'H' of Jenkins is not supported. Replace it with a number.";
+            error = "'H', the hash syntax of Jenkins, is not supported. Replace it with a number.";
             return false;
         }
     }

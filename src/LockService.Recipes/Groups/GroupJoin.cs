@@ -92,7 +92,7 @@ internal sealed class GroupJoin(
         TimeSpan age = clock.GetElapsedTime(_sentAt);
         if (age > options.Ttl / 2)
         {
-            throw new EffectUnknownException("The member joined, but the request took more than half of its TTL.");
+            throw new EffectUnknownException("The member joined, but the request took more than half of the lease's TTL.");
         }
 
         TimeSpan waited = clock.GetElapsedTime(_arrived, _sentAt);

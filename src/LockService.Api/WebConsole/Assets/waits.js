@@ -36,7 +36,7 @@ export function waitsView(page) {
       heading('Wait-for graph', waiters.size > 0 && h('span', { class: 'count' }, counted(waiters.size, 'waiter'))),
       h('p', { class: 'about' }, 'Each arrow points from a waiter to the holder that blocks it. The root blockers are on the left.'),
       seen.waits === undefined && loading(),
-      seen.waits === null && empty('This service does not report waits.'),
+      seen.waits === null && empty("The wait-for graph is unavailable: GET /v1/waits returned 404. Check the service's version and any proxy, then reload."),
       seen.truncated && h('p', { class: 'problem' }, 'There are too many waits to show them all. Some deadlocks may be missing.'),
       seen.deadlocks.map(deadlock => alarm(deadlock, seen)),
       seen.waits?.length === 0 && empty('No client is waiting.'),

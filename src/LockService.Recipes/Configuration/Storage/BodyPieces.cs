@@ -235,14 +235,14 @@ internal sealed class BodyPieces
                 CommitResult written = await _pipelines.CommitAsync(one, CancellationToken.None);
                 if (!written.Committed)
                 {
-                    throw new StoreUnavailableException($"ZooKeeper rejected a piece of the body: {written.Error}.");
+                    throw new StoreUnavailableException($"ZooKeeper rejected the write of a chunk of the value: {written.Error}.");
                 }
             }
         }
         catch (EffectUnknownException e)
         {
             // The piece may exist, but no version refers to it, so the request as a whole certainly had no effect.
-            throw new StoreUnavailableException("A piece of the body could not be written in time.", e);
+            throw new StoreUnavailableException("A chunk of the value could not be written to ZooKeeper in time.", e);
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
         return failures.IsEmpty ? served
             : failures.All(failure => failure is StoreUnavailableException) && Array.TrueForAll(served, one => one is null)
                 ? throw failures.First()
-            : throw new EffectUnknownException("Only some of the leases may have been processed. Retry the request.", failures.First());
+            : throw new EffectUnknownException("Some leases may not have been processed. Retry the request.", failures.First());
 
         async Task<T?> ServeOneAsync(SeenLease lease)
         {

@@ -170,7 +170,7 @@ internal sealed class Renewal(
 
         // The client counts the TTL from its request, so a slow response could confirm a lease that has nearly expired.
         return clock.GetElapsedTime(_arrived) > renewal.Grant.Ttl / 2
-            ? throw new EffectUnknownException("The lease was renewed, but the response took more than half of its TTL. Renew it again.")
+            ? throw new EffectUnknownException("The lease was renewed, but the renewal took more than half of the TTL. Renew it again.")
             : renewal.Grant;
     }
 

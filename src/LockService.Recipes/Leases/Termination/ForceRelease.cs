@@ -56,7 +56,7 @@ internal sealed partial class ForceRelease(
             }
             catch (StoreUnavailableException e) when (i > 0)
             {
-                throw new EffectUnknownException("Only some of the leases may have been revoked. Retry the request.", e);
+                throw new EffectUnknownException("Some leases may have been revoked, and others not. Retry the request.", e);
             }
         }
 

@@ -149,7 +149,7 @@ internal sealed class BridgedAcquisition(
             pipelines.NewDeadline()
         );
 
-    private static StoreUnavailableException Lost() => new("The request lost its position in the queue.");
+    private static StoreUnavailableException Lost() => new("The request lost its position in the queue of waiters.");
 }
 
 /// <summary>Creates the <see cref="BridgedAcquisition"/> for each request for a bridged lock.</summary>

@@ -35,7 +35,7 @@ internal sealed class Rejection(
         {
             return HasLostLease || await IsServedElsewhereAsync(cancellationToken)
                 ? new AcquireResult.Ended()
-                : throw new StoreUnavailableException("The request lost its position in the queue.");
+                : throw new StoreUnavailableException("The request lost its position in the queue of waiters.");
         }
 
         LockState[] states = await leaseReader.DescribeAsync(

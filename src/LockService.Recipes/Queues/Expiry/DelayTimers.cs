@@ -161,7 +161,7 @@ internal sealed class DelayTimers : IAsyncDisposable
                 BackgroundFailure.Log(
                     _logger,
                     LogLevel.Debug,
-                    "Some delayed messages could not be read, so their timers are kept",
+                    "Some delayed messages could not be read, so this instance keeps their current delay timers",
                     e.Message
                 );
             }

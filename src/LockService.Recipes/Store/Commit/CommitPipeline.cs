@@ -365,7 +365,7 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
         [LoggerMessage(30, LogLevel.Information, "Resending a batch of writes to ZooKeeper: {Reason}")]
         internal static partial void Retried(ILogger logger, string reason);
 
-        [LoggerMessage(31, LogLevel.Information, "A batch of {Writes} writes whose reply was lost was found to be applied")]
+        [LoggerMessage(31, LogLevel.Information, "ZooKeeper's reply to a batch of {Writes} writes was lost, but the batch was applied")]
         internal static partial void Settled(ILogger logger, int writes);
 
         [LoggerMessage(32, LogLevel.Warning, "The commit pipeline's sequence znode was lost ({Error}); continuing with a new one")]
@@ -384,7 +384,7 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
         [LoggerMessage(
             34,
             LogLevel.Information,
-            "The commit pipeline's sequence znode could not be deleted and is left to the sweep: {Reason}"
+            "The commit pipeline's sequence znode could not be deleted; the periodic cleanup will delete it later: {Reason}"
         )]
         internal static partial void SequenceZnodeLeft(ILogger logger, string reason);
     }

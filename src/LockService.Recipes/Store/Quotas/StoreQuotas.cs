@@ -33,7 +33,7 @@ internal sealed class StoreQuotas
     internal static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
     private const string RecordAdvice =
-        "A shorter Idempotency-Retention frees records sooner, and requests without a key are not affected.";
+        "To free records sooner, send a shorter Idempotency-Retention. Requests without an Idempotency-Key are not affected.";
 
     private readonly string _root;
     private readonly Func<long?>? _diskHeadroom;
