@@ -4,16 +4,6 @@ using LockService.Recipes.Leases.Reading;
 
 namespace LockService.Recipes;
 
-/// <summary>Whether a lock is held exclusively or shared.</summary>
-public enum LockMode
-{
-    /// <summary>One holder at a time.</summary>
-    Exclusive,
-
-    /// <summary>Any number of shared holders, and no exclusive one.</summary>
-    Shared,
-}
-
 /// <summary>The parameters of an acquire request.</summary>
 public sealed record AcquireOptions
 {
@@ -132,85 +122,4 @@ public sealed record AcquireOptions
             4096
         );
     }
-}
-
-/// <summary>The result of an acquire or a conversion. The nested records are the possible cases.</summary>
-public abstract record AcquireResult
-{
-    private AcquireResult() { }
-
-    /// <summary>The caller holds the lock, or all locks of a multi-lock.</summary>
-    /// <param name="Grant">The lease.</param>
-    public sealed record Granted(LockGrant Grant) : AcquireResult;
-
-    /// <summary>At least one lock did not become free in time. The caller holds none of them and has left their queues.</summary>
-    /// <param name="States">The state of each lock that was unavailable; never empty.</param>
-    /// <param name="RetryAfter">
-    /// When to retry. For each lock this is the shortest remaining TTL of its holders (at most 5 s), or the rest of its lock delay or
-    /// minimum hold time. The result is the maximum over all locks.
-    /// </param>
-    public sealed record Held(IReadOnlyList<LockState> States, TimeSpan RetryAfter) : AcquireResult
-    {
-        /// <summary>
-        /// The cycle of owners that wait for each other, starting and ending with the caller. Null if there is no deadlock, the caller did
-        /// not wait, or it may not read all locks in the cycle. A very recent deadlock may be missed.
-        /// </summary>
-        public IReadOnlyList<string>? Deadlock { get; init; }
-    }
-
-    /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
-    public sealed record Ended : AcquireResult;
-
-    /// <summary>The semaphore does not exist, or its limit does not fit the request. Nothing was changed.</summary>
-    /// <param name="Limit">The semaphore's total number of permits; null if it does not exist.</param>
-    /// <param name="HasWaited">
-    /// True if the request was within the limit when it arrived, and the semaphore was changed or removed while the request waited.
-    /// </param>
-    internal sealed record LimitConflict(int? Limit, bool HasWaited) : AcquireResult;
-
-    /// <summary>
-    /// Another shared holder is already waiting to upgrade, so waiting too would deadlock. The caller keeps its shared lease.
-    /// </summary>
-    public sealed record ConversionConflict : AcquireResult;
-
-    /// <summary>
-    /// The lock is shared with Curator or kazoo clients, whose recipes cannot change a holder's mode. Nothing was changed.
-    /// </summary>
-    public sealed record ConversionUnsupported : AcquireResult;
-
-    /// <summary>The lease that the request names has a different mode than the request. Nothing was changed.</summary>
-    /// <param name="Mode">The mode of the existing lease.</param>
-    public sealed record OtherMode(LockMode Mode) : AcquireResult;
-}
-
-/// <summary>A lease on a lock, or on several.</summary>
-/// <param name="Name">The name of the lock; for a multi-lock, the first in name order.</param>
-/// <param name="LeaseId">The secret that renews and releases it.</param>
-/// <param name="FencingToken">Higher than the token of every earlier exclusive grant of these locks.</param>
-/// <param name="Mode">The mode in which the named lock is held.</param>
-/// <param name="Owner">The owner from the request.</param>
-/// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
-/// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for a renewal.</param>
-/// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
-/// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
-public sealed record LockGrant(
-    string Name,
-    string LeaseId,
-    long FencingToken,
-    LockMode Mode,
-    string Owner,
-    TimeSpan Ttl,
-    TimeSpan Waited,
-    DateTimeOffset AcquiredAt,
-    DateTimeOffset ExpiresAt
-)
-{
-    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
-    public IReadOnlyList<LockMember>? Locks { get; init; }
-
-    /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
-    internal int Permits { get; init; }
-
-    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
-    internal IReadOnlyList<string>? PoolMembers { get; init; }
 }

@@ -31,7 +31,7 @@ internal sealed record BenchmarkOptions
           --fill-seconds S       size: the time limit for filling a store with locks. Counters and messages get a third (120)
           --idle-seconds S       size: the idle time at the largest number of locks. Other sizes get a sixth (60)
           --minutes M            all: the time after which no measurement starts (19). endurance: the length of the run (30)
-          --rate N               endurance: requests per second (100)
+          --rate N               endurance: requests per second (400)
         """;
 
     internal string Results { get; private init; } = "artifacts/benchmarks";
@@ -62,7 +62,7 @@ internal sealed record BenchmarkOptions
 
     internal TimeSpan? TotalTime { get; private init; }
 
-    internal int Rate { get; private init; } = 100;
+    internal int Rate { get; private init; } = 400;
 
     /// <exception cref="ArgumentException">An option is unknown, or its value is missing or invalid.</exception>
     internal static BenchmarkOptions Parse(string[] arguments)

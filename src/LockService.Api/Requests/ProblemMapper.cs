@@ -39,7 +39,7 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
                 Log.OutcomeUnknown(log, context.Request.Method, LoggedPath.Of(context), context.TraceIdentifier);
                 return IsDiskFull(context)
                     ? DiskFullProblems.OutcomeUnknown()
-                    : new ProblemResult(ProblemKind.OutcomeUnknown, $"{e.Message} Treat the outcome as unknown.");
+                    : new ProblemResult(ProblemKind.OutcomeUnknown, $"{e.Message} Do not rely on the request having succeeded or failed.");
             case BadHttpRequestException e:
                 return FromBadRequest(e.StatusCode, e.Message);
             default:

@@ -46,7 +46,8 @@ internal sealed class NoPermits : ProblemResult, IEndpointMetadataProvider
     internal NoPermits(PermitResult.NoPermits rejection)
         : base(
             SemaphoreProblems.NoPermits,
-            $"The semaphore '{rejection.State.Name}' has {rejection.State.Available} free permits of {rejection.State.Limit}.",
+            $"The semaphore '{rejection.State.Name}' has {rejection.State.Available} free permits of {rejection.State.Limit}."
+                + (rejection.State is { Available: > 0, QueueLength: > 0 } ? " Clients that are already waiting are served first." : ""),
             new NoPermitsProblem
             {
                 Limit = rejection.State.Limit,

@@ -209,7 +209,7 @@ internal sealed class LeaseCommands(
         }
         finally
         {
-            metrics.Answered(request, result, clock.GetElapsedTime(arrived), acquisition.HasQueued);
+            metrics.AcquireCompleted(request, result, clock.GetElapsedTime(arrived), acquisition.HasQueued);
             activity?.SetTag("outcome", result?.GetType().Name);
         }
     }

@@ -64,7 +64,7 @@ internal sealed class LeaseMetrics
     /// <param name="result">The result; null if the request failed or was cancelled.</param>
     /// <param name="waited">The duration of the request.</param>
     /// <param name="hasQueued">Whether it had to wait in a queue.</param>
-    internal void Answered(LeaseRequest request, AcquireResult? result, TimeSpan waited, bool hasQueued)
+    internal void AcquireCompleted(LeaseRequest request, AcquireResult? result, TimeSpan waited, bool hasQueued)
     {
         bool isGranted = result is AcquireResult.Granted;
         bool isRejected = result is AcquireResult.Held or AcquireResult.LimitConflict;

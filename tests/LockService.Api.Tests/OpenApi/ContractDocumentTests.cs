@@ -10,7 +10,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     private static readonly string[] s_unlisted = ["/openapi.yaml", "/openapi.json", "/swagger/index.html"];
 
     [Fact]
-    public async Task The_committed_document_is_the_generated_one()
+    public async Task Committed_OpenAPI_document_matches_the_generated_one()
     {
         string committed = Repository.File("openapi.yaml");
         Answer generated = await fixture.Caller.GetAsync("/openapi.yaml");
@@ -26,7 +26,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task Reference_pages_match_the_document()
+    public async Task Committed_reference_pages_match_the_generated_ones()
     {
         string folder = Repository.File("docs/reference/api");
         IReadOnlyDictionary<string, string> pages = new ReferencePages(await DocumentAsync()).Write();

@@ -53,7 +53,9 @@ public sealed class LockRaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Multilock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(bool inTransaction) =>
+    public Task Multilock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(
+        bool inTransaction
+    ) =>
         Scenario.PlayAsync(async site =>
         {
             Coordination instance = site.Start();

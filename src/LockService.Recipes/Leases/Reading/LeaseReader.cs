@@ -31,9 +31,9 @@ internal sealed class LeaseReader(
 )
 {
     /// <summary>A state lists this many waiters, and only counts the rest.</summary>
-    private const int MaxWaiters = 100;
+    private const int MaxListedWaiters = 100;
 
-    private const int MaxHolders = 100;
+    private const int MaxListedHolders = 100;
 
     private static readonly Dictionary<string, string> s_noMetadata = [];
 
@@ -69,7 +69,7 @@ internal sealed class LeaseReader(
     {
         (LeaseResource Resource, Holder Holder)[] holders =
         [
-            .. queues.SelectMany(one => one.Queue.Holders.Take(MaxHolders).Select(holder => (one.Resource, holder))),
+            .. queues.SelectMany(one => one.Queue.Holders.Take(MaxListedHolders).Select(holder => (one.Resource, holder))),
         ];
         ILookup<string, SeenHolder> leases = holders
             .Zip(await ReadAsync([.. holders.Select(one => one.Resource.Child(one.Holder.Node))], cancellationToken))
@@ -156,7 +156,7 @@ internal sealed class LeaseReader(
     /// <param name="cancellationToken">Cancels the reads.</param>
     internal async Task ObserveAsync(IEnumerable<string> leases, bool repairsMissing, CancellationToken cancellationToken)
     {
-        foreach (string[] paths in leases.Where(path => !observer.IsObserved(path)).Chunk(MaxHolders))
+        foreach (string[] paths in leases.Where(path => !observer.IsObserved(path)).Chunk(MaxListedHolders))
         {
             NodeData?[] nodes = await ReadNodesAsync(paths, cancellationToken);
             LeaseRecord?[] records = [.. nodes.Select(node => node is null ? null : LeaseRecord.Parse(node.Data))];
@@ -228,7 +228,7 @@ internal sealed class LeaseReader(
                 ?
                 [
                     .. queue
-                        .InGrantOrder.Take(MaxWaiters)
+                        .InGrantOrder.Take(MaxListedWaiters)
                         .Select(
                             (one, i) =>
                                 new LockWaiter(
@@ -248,7 +248,7 @@ internal sealed class LeaseReader(
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
             LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,
-            UnlistedHolders = queue.Holders.Skip(MaxHolders).Count(holder => !holder.IsDelay),
+            UnlistedHolders = queue.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
             Limit = queue.Limit,
             Held = queue.Held,
         };

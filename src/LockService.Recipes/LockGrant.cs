@@ -1,0 +1,33 @@
+namespace LockService.Recipes;
+
+/// <summary>A lease on a lock, or on several.</summary>
+/// <param name="Name">The name of the lock; for a multi-lock, the first in name order.</param>
+/// <param name="LeaseId">The secret that renews and releases it.</param>
+/// <param name="FencingToken">Higher than the token of every earlier exclusive grant of these locks.</param>
+/// <param name="Mode">The mode in which the named lock is held.</param>
+/// <param name="Owner">The owner from the request.</param>
+/// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
+/// <param name="Waited">Time from the call to the sending of the grant to ZooKeeper; zero for a renewal.</param>
+/// <param name="AcquiredAt">The time of the grant on the granting instance's wall clock. Informational only.</param>
+/// <param name="ExpiresAt">The time of expiry on this instance's wall clock. Informational only.</param>
+public sealed record LockGrant(
+    string Name,
+    string LeaseId,
+    long FencingToken,
+    LockMode Mode,
+    string Owner,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset AcquiredAt,
+    DateTimeOffset ExpiresAt
+)
+{
+    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
+    public IReadOnlyList<LockMember>? Locks { get; init; }
+
+    /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
+    internal int Permits { get; init; }
+
+    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
+    internal IReadOnlyList<string>? PoolMembers { get; init; }
+}
