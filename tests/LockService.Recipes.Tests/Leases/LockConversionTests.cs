@@ -37,6 +37,31 @@ public sealed class LockConversionTests
             Assert.False(writer.IsCompleted);
         });
 
+    /// <summary>The offsets include the case in which the conversion and the release that undoes it are batched into one write.</summary>
+    [Fact]
+    public Task Conversion_that_races_with_the_release_of_its_lease_is_granted_or_reports_the_lease_as_ended() =>
+        Scenario.PlayAsync(async site =>
+        {
+            const int LatencyMs = 10;
+            Coordination instance = site.StartDistant(1, LatencyMs)[0];
+            for (int offsetMs = 0; offsetMs < 10 * LatencyMs; offsetMs += LatencyMs / 2)
+            {
+                LockGrant held = await AcquireAsync(instance, LockMode.Exclusive);
+
+                Task<AcquireResult> converting = ConvertAsync(instance, held, LockMode.Shared);
+                await site.PassAsync(TimeSpan.FromMilliseconds(offsetMs / 2.0));
+                Task<AcquireResult> other = instance.Locks.AcquireAsync("l", new AcquireOptions { Owner = "other" }, s_never);
+                await site.PassAsync(TimeSpan.FromMilliseconds(offsetMs / 2.0));
+                await instance.Locks.ReleaseAsync("l", held.LeaseId);
+
+                Assert.True(await converting is AcquireResult.Granted or AcquireResult.Ended);
+                if (await other is AcquireResult.Granted(var grant))
+                {
+                    await instance.Locks.ReleaseAsync("l", grant.LeaseId);
+                }
+            }
+        });
+
     [Fact]
     public Task Upgrade_is_granted_after_the_other_holders_release_and_before_all_waiters() =>
         Scenario.PlayAsync(async site =>

@@ -194,8 +194,9 @@ internal sealed class Acquisition(
                 return new AcquireResult.ConversionConflict();
             case WaiterResponse.Rejected or WaiterResponse.Dropped:
                 bool isDropped = response == WaiterResponse.Dropped;
-                if (isDropped && HasQueued)
+                if (isDropped)
                 {
+                    // The change that dropped the waiter can be newer than its last decision, even if both were part of the same write.
                     _seen = await ReadQueuesAsync(cancellationToken);
                 }
 
