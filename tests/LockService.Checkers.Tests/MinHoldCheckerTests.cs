@@ -24,6 +24,16 @@ public sealed class MinHoldCheckerTests
         Accepted(s_first, Release("a", 20, 30).Lost(), Grant("b", 40, 50, 2));
     }
 
+    [Fact]
+    public void Reported_wait_counts_towards_the_minimum_hold_only_for_a_grant_that_was_delivered_late()
+    {
+        LockOperation waited = Grant("a", 0, 310, 1) with { Waited = Ms(300), MinHold = Ms(500) };
+        LockHistory history = History(waited, Release("a", 320, 330), Grant("b", 340, 510, 2));
+
+        Assert.Single(MinHoldChecker.Check(history, Ms(100)).Violations);
+        Assert.Empty(MinHoldChecker.Check(history, Ms(100), isDeliveredLate: _ => true).Violations);
+    }
+
     private static void Accepted(params object[] records) => Assert.Empty(MinHoldChecker.Check(History(records), Ms(100)).Violations);
 
     private static void Rejected(params object[] records) => Assert.Single(MinHoldChecker.Check(History(records), Ms(100)).Violations);

@@ -51,7 +51,16 @@ public sealed class ControlTests(ITestOutputHelper output)
         string report = Repository.File("artifacts/test-results/simulation-controls.txt");
         Directory.CreateDirectory(Path.GetDirectoryName(report)!);
         await File.AppendAllTextAsync(report, $"{mutant.Name}\n{string.Join('\n', found.Take(3))}\n{printed.Split('\n')[^3]}\n");
-        return exitCode != 0 && found.Length > 0;
+        if (exitCode == 0 || found.Length == 0)
+        {
+            return false;
+        }
+
+        // A violation proves nothing about the mutant if the unchanged service fails on the same seed.
+        string[] sameSeed = ["--operations", "1", "--first", found[0].Split(' ', ':')[1]];
+        (exitCode, printed) = await Simulator.Present.RunAsync(play is null ? sameSeed : [.. sameSeed, "--play", play]);
+        Assert.True(exitCode == 0, $"The unchanged service fails on the seed that detected {mutant.Name}:\n{printed}");
+        return true;
     }
 
     /// <summary>The mutants that only the simulation uses, each with the workload that exposes it, or null for any workload.</summary>

@@ -94,7 +94,7 @@ public sealed class SettingsValidationTests : IDisposable
     [InlineData("ZooKeeperCertificateName: '-?' is not a host name.", "ZooKeeperTls=true", "ZooKeeperCertificateName=-?")]
     [InlineData("ZooKeeperDigestUser: it is missing, but ZooKeeperDigestPassword is set.", "ZooKeeperDigestPassword=hush")]
     [InlineData("ZooKeeperDigestUser: it needs ZooKeeperDigestPasswordFile, or", "ZooKeeperTls=true", "ZooKeeperDigestUser=bob")]
-    [InlineData("ZooKeeperDigestUser: 'b:b' is not", "ZooKeeperTls=true", "ZooKeeperDigestUser=b:b", "ZooKeeperDigestPassword=hush")]
+    [InlineData("ZooKeeperDigestUser: 'b:b' must", "ZooKeeperTls=true", "ZooKeeperDigestUser=b:b", "ZooKeeperDigestPassword=hush")]
     [InlineData("ZooKeeperSaslPassword: the password is not", "ZooKeeperTls=true", "ZooKeeperSaslUser=bob", "ZooKeeperSaslPassword=hush-ü")]
     [InlineData(
         "ZooKeeperSaslPasswordFile: Could not find",

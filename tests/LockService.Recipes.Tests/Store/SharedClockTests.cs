@@ -54,6 +54,24 @@ public sealed class SharedClockTests
             Assert.InRange(Math.Abs(one.Get<SharedClock>().Now - late.Get<SharedClock>().Now), 0, ToleranceMs);
         });
 
+    /// <summary>A start time below another instance's clock would make a duration end early there.</summary>
+    [Fact]
+    public Task Newly_synchronized_instance_records_no_start_time_that_is_behind_the_running_clock() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination running = site.StartWithoutUpkeep();
+            running.Get<SharedClock>().Start(() => true);
+            await running.Get<SharedClock>().KnownAsync(default);
+            VirtualNetwork network = site.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            await using Coordination late = site.StartWithoutUpkeep(network: network);
+
+            late.Get<SharedClock>().Start(() => false);
+            await late.Get<SharedClock>().KnownAsync(default);
+
+            Assert.InRange(late.Get<SharedClock>().Latest - running.Get<SharedClock>().Now, 0, 100);
+        });
+
     [Fact]
     public Task Clock_does_not_jump_when_a_partitioned_instance_returns() =>
         Scenario.PlayAsync(async site =>

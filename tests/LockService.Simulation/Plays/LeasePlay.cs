@@ -85,13 +85,31 @@ internal sealed class LeasePlay : IPlay
         if (_kind == LeaseKind.Several)
         {
             // The tolerance covers clock drift, and the differences between the instances' estimates of the shared clock after faults.
-            yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300));
+            yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300), FindLateDeliveries());
         }
 
         if (_kind == LeaseKind.Single)
         {
             yield return FifoChecker.Check(_history, mostExcluded: 1);
         }
+    }
+
+    /// <summary>
+    /// Returns a test for whether the service renewed a lease on its own. The lease's znode then has more writes than its creation and the
+    /// client's renewals explain.
+    /// </summary>
+    private Func<LockOperation, bool> FindLateDeliveries()
+    {
+        ILookup<string, long> writes = LogOf("locks")
+            .SelectMany(
+                transaction => transaction.Changes.Where(change => change.Data is not null),
+                (transaction, change) => (transaction.Zxid, change.Path)
+            )
+            .ToLookup(write => write.Path[(write.Path.LastIndexOf('/') + 1)..], write => write.Zxid);
+        ILookup<string, LockOperation> renewals = _history
+            .Operations.Where(one => one is { Call: LockCall.Renew, Outcome: CallOutcome.Done })
+            .ToLookup(one => one.LeaseId);
+        return grant => writes[grant.LeaseId.Split('.', '~')[0]].Distinct().Count() > 1 + renewals[grant.LeaseId].Count();
     }
 
     /// <summary>

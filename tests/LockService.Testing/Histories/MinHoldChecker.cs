@@ -9,7 +9,11 @@ public static class MinHoldChecker
     /// <summary>Checks all exclusive grants that were released.</summary>
     /// <param name="history">The recorded operations.</param>
     /// <param name="inexact">The tolerance for clock error.</param>
-    public static CheckReport Check(LockHistory history, TimeSpan inexact)
+    /// <param name="isDeliveredLate">
+    /// Whether the service renewed a lease before it returned the grant. The reported wait then ends at that renewal, whereas the minimum
+    /// hold counts from the grant, which can be as early as the request.
+    /// </param>
+    public static CheckReport Check(LockHistory history, TimeSpan inexact, Func<LockOperation, bool>? isDeliveredLate = null)
     {
         ArgumentNullException.ThrowIfNull(history);
         var released = history
@@ -30,11 +34,14 @@ public static class MinHoldChecker
             [
                 .. held.SelectMany(one =>
                     grants[one.Lock]
-                        .Where(next => next.Token > one.Token && next.Completed < one.Invoked + one.Waited + one.MinHold - inexact)
+                        .Where(next => next.Token > one.Token && next.Completed < EarliestGrant(one) + one.MinHold - inexact)
                         .Select(next => $"{next} got a lock that {one} was to keep for {one.MinHold.TotalMilliseconds} ms.")
                 ),
             ],
             new Dictionary<string, double> { ["released early"] = held.Length }
         );
+
+        TimeSpan EarliestGrant(LockOperation grant) =>
+            isDeliveredLate?.Invoke(grant) == true ? grant.Invoked : grant.Invoked + grant.Waited;
     }
 }

@@ -24,8 +24,8 @@ namespace LockService.Recipes.Store.Instances;
 /// <item>Follow: every instance watches the znode and extrapolates on its own monotonic clock, by at most <see cref="MaxLead"/> beyond the
 /// written value. There its time stops, and it is no longer synchronized.</item>
 /// <item>Ask: an unsynchronized instance appends '?' to the value, and a synchronized instance writes its time at once. As in Cristian's
-/// algorithm (1989), the duration of this exchange bounds the error. An unusually slow exchange is discarded. If the network itself is
-/// slow, the possible error is added to <see cref="Latest"/> until the network is fast again.</item>
+/// algorithm (1989), the duration of this exchange bounds the error. An unusually slow exchange is discarded. The possible error is
+/// added to <see cref="Latest"/> until several fast reads have corrected the estimate.</item>
 /// <item>Take over: if the value has not changed for <see cref="MaxLead"/>, every instance has stopped at or before value + MaxLead
 /// (step 2). An unsynchronized instance writes that time and is synchronized.</item>
 /// </list>
@@ -76,7 +76,7 @@ internal sealed partial class SharedClock(
     private const int ExchangeRoundTrips = 4;
 
     /// <summary>
-    /// The number of consecutive fast reads after which the error margin from a slow exchange (<see cref="_maxOffsetMs"/>) is dropped. By
+    /// The number of consecutive fast reads after which the error margin from an exchange (<see cref="_maxOffsetMs"/>) is dropped. By
     /// then, at least one read has promptly followed a tick and has corrected the estimate.
     /// </summary>
     private const int FastReadsNeeded = 3;
@@ -107,7 +107,7 @@ internal sealed partial class SharedClock(
     /// </summary>
     private long _slowExchangeMs;
 
-    /// <summary>After a slow exchange, the highest possible offset of the shared time from the local time; otherwise null.</summary>
+    /// <summary>For a while after an exchange, the highest possible offset of the shared time from the local time; otherwise null.</summary>
     private long? _maxOffsetMs;
 
     private int _fastReads;
@@ -291,9 +291,10 @@ internal sealed partial class SharedClock(
             return false;
         }
 
-        // After a slow exchange, keep an upper bound for the offset. The offset is highest if the reply was written at the earliest
-        // possible moment, which is when the question was sent.
-        _maxOffsetMs = durationMs > MinExchangeMs ? value - question.SentAt : null;
+        // Keep an upper bound for the offset. The offset is highest if the reply was written at the earliest possible moment, which is
+        // when the question was sent. Even the error of a fast exchange matters, because it adds up if the instance that replied has
+        // itself only just synchronized.
+        _maxOffsetMs = value - question.SentAt;
         _fastReads = 0;
         return true;
     }
