@@ -72,7 +72,7 @@ case $mode in
     configuration=debug
     analyzers=true
     # Longer than the fault suite's own deadlines, whose messages say more about a hang.
-    hang_timeout=10m
+    hang_timeout=15m
     ;;
   faults)
     projects=FaultTests
@@ -124,6 +124,9 @@ if [[ ! -d $jars && $mode != simulate ]]; then
   echo "The fault suite runs on this machine's ZooKeeper. Versions before 3.9.4 can lose acknowledged writes, which the suite reports."
 fi
 
+# Three projects run at a time, and most of their tests start processes. With more tests than this, those processes miss their deadlines.
+threads=$(nproc)
+
 # test_project NAME [REPORT]: runs one project's tests and prints their output in one piece. REPORT names the log and result files.
 # shellcheck disable=SC2317 # Called through xargs.
 test_project() {
@@ -133,7 +136,8 @@ test_project() {
   fi
   dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter" \
     --results-directory "$results" --logger "trx;LogFileName=$report.trx" --logger 'console;verbosity=minimal' \
-    --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini < /dev/null > "$results/$report.log" 2>&1
+    --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini \
+    -- "xUnit.MaxParallelThreads=$threads" < /dev/null > "$results/$report.log" 2>&1
   status=$?
   # summary.sh counts an empty result file as a crash.
   touch "$results/$report.trx"
@@ -149,7 +153,7 @@ if [[ " $projects " == *' FaultTests '* ]]; then
 fi
 
 export -f test_project
-export mode configuration filter results hang_timeout jars
+export mode configuration filter results hang_timeout jars threads
 # shellcheck disable=SC2016 # The inner shell expands $1.
 xargs -n 1 -P 3 bash -c 'test_project "$1"' - <<< "$projects" || status=1
 

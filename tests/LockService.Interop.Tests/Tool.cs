@@ -10,7 +10,7 @@ namespace LockService.Interop.Tests;
 internal static class Tool
 {
     /// <summary>Only stops a tool that hangs. It is shorter than the hang timeout in tests/run.sh, so that the failure names the tool.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(13);
 
     private static readonly string s_folder = Path.Combine(AppContext.BaseDirectory, "Clients");
 
