@@ -7,7 +7,7 @@ namespace LockService.Api.Tests.Fuzzing;
 /// lease ids, message ids, versions and tokens from responses into later requests. A server error, a hang or an undocumented response is a finding.
 /// </summary>
 /// <remarks>The seed fixes each client's random choices, but not how the clients interleave, so a finding comes with the requests that led to it.</remarks>
-internal sealed class ApiFuzzer(ApiDocument document, HttpClient http)
+internal sealed class ApiFuzzer(ApiDocument document, HttpClient http, long minLeaseMs)
 {
     private const int Clients = 4;
     private const int HistoryLength = 25;
@@ -34,7 +34,7 @@ internal sealed class ApiFuzzer(ApiDocument document, HttpClient http)
     private async Task RunClientAsync(Random random, int requests)
     {
         var observed = new ObservedValues(random);
-        var generator = new RequestGenerator(document, random, observed);
+        var generator = new RequestGenerator(document, random, observed, minLeaseMs);
         FuzzRequest? previous = null;
         foreach ((ApiOperation operation, string name) in Plan(random).Take(requests).TakeWhile(_ => !_hasHung))
         {

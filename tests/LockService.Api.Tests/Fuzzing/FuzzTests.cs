@@ -9,11 +9,19 @@ public sealed class FuzzTests(ITestOutputHelper output)
 {
     private static IEnumerable<string> AllOperations => ApiDocument.Committed.Operations.Select(operation => operation.Id);
 
+    /// <summary>
+    /// Uses only long leases. A renewal that takes more than half of the TTL gets a 504, and on a busy machine that can happen to a short
+    /// lease.
+    /// </summary>
+    [Fact]
+    public Task Short_run_gets_only_documented_responses() =>
+        RunAsync(Seeds.Draw(output.WriteLine, usual: 1), requests: 1_500, minLeaseMs: 60_000);
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Long_run_succeeds_with_every_operation_and_gets_only_documented_responses()
     {
-        ApiFuzzer fuzzer = await RunAsync(Seeds.Draw(output.WriteLine), requests: 100_000);
+        ApiFuzzer fuzzer = await RunAsync(Seeds.Draw(output.WriteLine), requests: 100_000, minLeaseMs: 0);
 
         Assert.Empty(AllOperations.Except(Succeeded(fuzzer)));
     }
@@ -54,11 +62,11 @@ public sealed class FuzzTests(ITestOutputHelper output)
             .Statuses.Where(operation => operation.Value.Keys.Any(status => status is >= 200 and < 300))
             .Select(operation => operation.Key);
 
-    private async Task<ApiFuzzer> RunAsync(int seed, int requests)
+    private async Task<ApiFuzzer> RunAsync(int seed, int requests, long minLeaseMs)
     {
         await using InProcessService service = await InProcessService.StartAsync();
         using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { BaseAddress = service.Address };
-        var fuzzer = new ApiFuzzer(ApiDocument.Committed, http);
+        var fuzzer = new ApiFuzzer(ApiDocument.Committed, http, minLeaseMs);
 
         await fuzzer.RunAsync(seed, requests);
 

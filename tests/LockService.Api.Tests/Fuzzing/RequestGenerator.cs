@@ -8,7 +8,7 @@ namespace LockService.Api.Tests.Fuzzing;
 /// field is fuzzed without a change here. The tables below only add what a schema cannot say: which fields carry values from earlier
 /// responses, and which fields exclude each other.
 /// </summary>
-internal sealed class RequestGenerator(ApiDocument document, Random random, ObservedValues observed)
+internal sealed class RequestGenerator(ApiDocument document, Random random, ObservedValues observed, long minLeaseMs)
 {
     /// <summary>Few, so that operations collide, and awkward to escape.</summary>
     internal static readonly string[] Names = ["a", "a/b", "ann+shop@example.com 5% %2F?#&=,\"\\\U0001F600\uE000"];
@@ -28,7 +28,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         ["etag"] = "ETag",
         ["If-Match"] = "ETag",
         ["If-None-Match"] = "ETag",
-        ["records"] = "Idempotency-Record",
     };
 
     private static readonly Dictionary<string, string[]> s_strings = new()
@@ -216,6 +215,11 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
 
         long min = (long?)schema["minimum"] ?? long.MinValue;
         long max = (long?)schema["maximum"] ?? long.MaxValue;
+        if (field is "ttlMs" or "maxHoldMs")
+        {
+            min = Math.Clamp(minLeaseMs, min, max);
+        }
+
         if (random.Next(20) == 0)
         {
             return Pick([min, max]);
