@@ -134,7 +134,9 @@ test_project() {
   if [[ -d $jars && ($1 == FaultTests || $mode == deploy) ]]; then
     export LOCKSERVICE_ZOOKEEPER_JARS=$jars
   fi
-  dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter" \
+  # If this script runs as a background job, SIGINT is ignored, and the programs that tests interrupt would inherit that.
+  env --default-signal=INT \
+    dotnet test "artifacts/bin/$project/$configuration/$project.dll" --settings tests/tests.runsettings --filter "$filter" \
     --results-directory "$results" --logger "trx;LogFileName=$report.trx" --logger 'console;verbosity=minimal' \
     --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type mini \
     -- "xUnit.MaxParallelThreads=$threads" < /dev/null > "$results/$report.log" 2>&1
@@ -148,7 +150,8 @@ test_project() {
 # A fault run keeps dozens of threads busy, which would starve the processes of other tests. So it runs first, and alone.
 status=0
 if [[ " $projects " == *' FaultTests '* ]]; then
-  filter="$filter&FullyQualifiedName~FaultSuiteTests" test_project FaultTests FaultSuite || status=1
+  # In a subshell, because test_project exports the ZooKeeper version for its project.
+  (filter="$filter&FullyQualifiedName~FaultSuiteTests" test_project FaultTests FaultSuite) || status=1
   filter+='&FullyQualifiedName!~FaultSuiteTests'
 fi
 

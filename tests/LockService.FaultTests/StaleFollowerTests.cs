@@ -173,7 +173,12 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
             {
                 Content = JsonContent.Create(body),
             };
-            request.Headers.Add("Idempotency-Key", key);
+            // Verify is a read, and does not accept a key.
+            if (!path.EndsWith("/verify", StringComparison.Ordinal))
+            {
+                request.Headers.Add("Idempotency-Key", key);
+            }
+
             return await instance.Http.SendAsync(request);
         });
     }

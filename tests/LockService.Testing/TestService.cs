@@ -47,7 +47,17 @@ public abstract class TestService : IAsyncDisposable
         [.. AuditTail().Select(line => JsonNode.Parse(line)!["State"]).OfType<JsonObject>()];
 
     /// <summary>Waits until <c>/readyz</c> returns 200.</summary>
-    public Task ReadyAsync() => Eventually.TrueAsync("the service is ready", () => ProbeAsync("/readyz"), s_startDeadline);
+    public async Task ReadyAsync()
+    {
+        try
+        {
+            await Eventually.TrueAsync("the service is ready", () => ProbeAsync("/readyz"), s_startDeadline);
+        }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"{e.Message}\n{LogTail()}", e);
+        }
+    }
 
     /// <summary>Stops the instance if it is still running.</summary>
     public abstract ValueTask DisposeAsync();

@@ -11,6 +11,7 @@ namespace LockService.Api.Hosting;
 internal sealed partial class OldZooKeeperWarning(
     IReadOnlyList<ServerName> servers,
     TlsOptions? tls,
+    Task connected,
     TimeProvider clock,
     ILogger<OldZooKeeperWarning> log
 ) : BackgroundService
@@ -24,6 +25,7 @@ internal sealed partial class OldZooKeeperWarning(
         new(
             services.GetOptions<StoreOptions>().ZooKeeper is { } servers ? ConnectString.Parse(servers).Servers : [],
             services.GetCoordinationOptions().Tls,
+            services.GetRequiredService<CoordinationHost>().Coordination.Layout,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<OldZooKeeperWarning>>()
         );
@@ -32,8 +34,12 @@ internal sealed partial class OldZooKeeperWarning(
     internal static Version? VersionIn(string answer) =>
         ServerVersion().Match(answer) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(servers.Select(server => CheckAsync(server, stoppingToken)));
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // Wait for the first session, so that an ensemble that starts after this instance is checked too.
+        await connected.WaitAsync(stoppingToken);
+        await Task.WhenAll(servers.Select(server => CheckAsync(server, stoppingToken)));
+    }
 
     private async Task CheckAsync(ServerName server, CancellationToken stoppingToken)
     {

@@ -29,6 +29,7 @@ public sealed class OldZooKeeperWarningTests
         using var warning = new OldZooKeeperWarning(
             ConnectString.Parse($"{server.LocalEndpoint}").Servers,
             tls: null,
+            Task.CompletedTask,
             TimeProvider.System,
             log
         );
@@ -56,7 +57,13 @@ public sealed class OldZooKeeperWarningTests
         server.Start();
         var log = new RecordingLogger<OldZooKeeperWarning>();
         var tls = new TlsOptions { CertificateAuthorities = [authority.Certificate], ServerName = "localhost" };
-        using var warning = new OldZooKeeperWarning(ConnectString.Parse($"{server.LocalEndpoint}").Servers, tls, TimeProvider.System, log);
+        using var warning = new OldZooKeeperWarning(
+            ConnectString.Parse($"{server.LocalEndpoint}").Servers,
+            tls,
+            Task.CompletedTask,
+            TimeProvider.System,
+            log
+        );
 
         await warning.StartAsync(CancellationToken.None);
         using (TcpClient client = await Eventually.CompletesAsync("the server is asked", server.AcceptTcpClientAsync()))
