@@ -66,6 +66,30 @@ public sealed class LockLogCheckerTests
     }
 
     [Fact]
+    public void Shared_grant_that_is_batched_with_the_arrival_of_a_higher_priority_is_accepted()
+    {
+        // b shares the lock with a, which is next. Then c arrives in the same write, and is next instead of a.
+        Accepted(new(1, [Queue("", "a+&*")]), new(2, [Queue("b+", "a+&", "c^"), Begin("b")]));
+        Rejected(new(1, [Queue("", "a+&*")]), new(2, [Queue("b+", "a+&", "c"), Begin("b")]));
+        Rejected(new(1, [Queue("", "a&*")]), new(2, [Queue("b+", "a&", "c^"), Begin("b")]));
+        Rejected(new(1, [Queue("", "a+")]), new(2, [Queue("b+", "a+", "c^"), Begin("b")]));
+    }
+
+    [Fact]
+    public void Grant_to_a_waiter_of_a_dead_instance_is_reported()
+    {
+        LoggedTransaction[] before = [new(1, [Queue("a"), Begin("a")]), new(2, [Queue("a:1", "b")])];
+        LoggedChange[] handover = [Queue("b"), End("a"), Begin("b")];
+        LoggedChange[] notice = [new("/lockservice/granted/b", ""), new("/lockservice/granted/b", Data: null)];
+        LoggedTransaction sessionEnd = new(3, [new("/lockservice/places/instance-b", Data: null)]);
+
+        Accepted([.. before, new(4, [.. handover, .. notice])]);
+        Rejected([.. before, sessionEnd, new(4, [.. handover, .. notice])]);
+        // Without a notice, the waiter's own instance granted the lease from a new session.
+        Accepted([.. before, sessionEnd, new(4, handover)]);
+    }
+
+    [Fact]
     public void Mismatch_between_holders_and_lease_znodes_is_reported()
     {
         Rejected(new LoggedTransaction(1, [Queue("a")]));
@@ -92,22 +116,24 @@ public sealed class LockLogCheckerTests
     /// if it was granted earlier.
     /// </param>
     /// <param name="waiters">
-    /// The waiters. Each is an owner letter, then <c>+</c> if shared, <c>?</c> if paused, or <c>*</c> if it is first here but waits for
-    /// other locks.
+    /// The waiters. Each is an owner letter, then <c>+</c> if shared, <c>?</c> if paused, <c>^</c> if it has a higher priority,
+    /// <c>&amp;</c> for a multi-lock request, and <c>*</c> if it is first here but waits for other locks.
     /// </param>
     private static LoggedChange Queue(string holders, params string[] waiters) =>
         new(
             Lock,
             $$"""
             {"holders":[{{string.Join(',', holders.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Holder))}}],
-             "waiters":[{{string.Join(
-                ',',
-                waiters.Select(one =>
-                    $$"""{"node":"{{one.TrimEnd('+', '?', '*')}}","lease":{"owner":"{{one[0]}}","mode":{{Flag(one, '+')}}},"isPaused":{{Is(one, '?')}},"isCalled":{{Is(one, '*')}}}"""
-                )
-            )}}]}
+             "waiters":[{{string.Join(',', waiters.Select(Waiter))}}]}
             """
         );
+
+    private static string Waiter(string one) =>
+        $$"""
+            {"node":"{{one.TrimEnd('+', '?', '^', '&', '*')}}","place":"instance-{{one[0]}}",
+             "lease":{"owner":"{{one[0]}}","mode":{{Flag(one, '+')}}},"priority":{{Flag(one, '^')}},
+             "isPaused":{{Is(one, '?')}},"isJoint":{{Is(one, '&')}},"isCalled":{{Is(one, '*')}}}
+            """;
 
     private static string Holder(string one) =>
         one.Split(':') is var parts

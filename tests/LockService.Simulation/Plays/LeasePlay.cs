@@ -102,9 +102,11 @@ internal sealed class LeasePlay : IPlay
     /// </summary>
     private Func<LockOperation, bool> FindLateDeliveries()
     {
+        string locks = $"{_cluster.Options.Root}/locks/";
         ILookup<string, long> writes = LogOf("locks")
             .SelectMany(
-                transaction => transaction.Changes.Where(change => change.Data is not null),
+                transaction =>
+                    transaction.Changes.Where(change => change.Data is not null && change.Path.StartsWith(locks, StringComparison.Ordinal)),
                 (transaction, change) => (transaction.Zxid, change.Path)
             )
             .ToLookup(write => write.Path[(write.Path.LastIndexOf('/') + 1)..], write => write.Zxid);
@@ -115,19 +117,20 @@ internal sealed class LeasePlay : IPlay
     }
 
     /// <summary>
-    /// Returns the transaction log, restricted to this workload's resources. Another workload's locks must be left out, because the log
-    /// checker needs each request's priority, which is recorded only in the history of the workload that sent it.
+    /// Returns the transaction log without the resources that other workloads have in <paramref name="folder"/>. The log checker needs each
+    /// request's priority, which is recorded only in the history of the workload that sent the request.
     /// </summary>
     private IEnumerable<LoggedTransaction> LogOf(string folder)
     {
-        HashSet<string> paths = [.. _names.Select(name => $"{_cluster.Options.Root}/{folder}/{name}")];
+        string prefix = $"{_cluster.Options.Root}/{folder}/";
         return _cluster.Server.Witness.Transactions.Select(transaction =>
             transaction with
             {
                 Changes =
                 [
                     .. transaction.Changes.Where(change =>
-                        paths.Contains(change.Path) || paths.Contains(change.Path[..change.Path.LastIndexOf('/')])
+                        !change.Path.StartsWith(prefix, StringComparison.Ordinal)
+                        || _names.Contains(change.Path[prefix.Length..].Split('/')[0])
                     ),
                 ],
             }

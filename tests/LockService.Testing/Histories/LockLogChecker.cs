@@ -2,8 +2,8 @@ namespace LockService.Testing.Histories;
 
 /// <summary>Checks locks against ZooKeeper's transaction log, which is evidence independent of the clients' history.</summary>
 /// <remarks>
-/// In log order, holders must never conflict, no grant may overtake an earlier waiter, the lease znodes must match the holders, and every
-/// grant that a client received must correspond to a transaction.
+/// In log order, holders must never conflict, no grant may overtake an earlier waiter or go to a dead instance, the lease znodes must match
+/// the holders, and every grant that a client received must correspond to a transaction.
 /// </remarks>
 public static class LockLogChecker
 {

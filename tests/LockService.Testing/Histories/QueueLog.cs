@@ -18,8 +18,12 @@ internal static class QueueLog
     {
         var queues = new Dictionary<string, LoggedQueue>();
         var leases = new Dictionary<string, Dictionary<string, long>>();
+        string root = parent[..parent.LastIndexOf('/')];
+        var deadInstances = new HashSet<string>();
         foreach (LoggedTransaction transaction in transactions)
         {
+            deadInstances.UnionWith(DeletedChildren(transaction, $"{root}/places"));
+            HashSet<string> notified = [.. DeletedChildren(transaction, $"{root}/granted")];
             var changed = new Dictionary<string, LoggedQueue>();
             foreach (
                 LoggedChange change in transaction.Changes.Where(change => change.Path.StartsWith(parent + "/", StringComparison.Ordinal))
@@ -40,10 +44,21 @@ internal static class QueueLog
 
             foreach ((string name, LoggedQueue before) in changed)
             {
-                yield return new QueueStep(transaction.Zxid, name, before, queues[name], leases.GetValueOrDefault(name, []));
+                yield return new QueueStep(transaction.Zxid, name, before, queues[name], leases.GetValueOrDefault(name, []))
+                {
+                    NotifiedDeadWaiters =
+                    [
+                        .. before.Waiters.Where(one => notified.Contains(one.Node) && deadInstances.Contains(one.Place)),
+                    ],
+                };
             }
         }
     }
+
+    private static IEnumerable<string> DeletedChildren(LoggedTransaction transaction, string parent) =>
+        transaction
+            .Changes.Where(change => change.Data is null && change.Path.StartsWith(parent + "/", StringComparison.Ordinal))
+            .Select(change => change.Path[(parent.Length + 1)..]);
 }
 
 /// <summary>The change that one transaction made to one resource's holders and waiters.</summary>
@@ -54,12 +69,19 @@ internal static class QueueLog
 /// <param name="Leases">The lease znodes that exist after the transaction, each with the zxid that created it.</param>
 internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, LoggedQueue After, IReadOnlyDictionary<string, long> Leases)
 {
+    /// <summary>
+    /// The waiters that this transaction notifies through <c>granted/</c> although their instance's session had ended. Only a waiter of
+    /// another instance is notified. An instance may serve its own waiters after it has lost a session, because it knows they are alive.
+    /// </summary>
+    internal IReadOnlyList<LoggedWaiter> NotifiedDeadWaiters { get; init; } = [];
+
     /// <summary>The holders that were granted a lease in this transaction.</summary>
     internal IEnumerable<LoggedHolder> Granted =>
         After.Holders.Where(one => !one.IsDelay && Before.Holders.All(other => other.Node != one.Node));
 
     /// <summary>
-    /// Checks the invariants common to all leased resources: lease znodes match the holders, and grants are in FIFO order.
+    /// Checks the invariants common to all leased resources: lease znodes match the holders, grants are in FIFO order, and no
+    /// lease goes to a waiter of a dead instance.
     /// </summary>
     /// <param name="history">Supplies the priority with which each holder made its request.</param>
     internal IEnumerable<string> Faults(LockHistory history)
@@ -79,6 +101,11 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
             foreach (LoggedWaiter passed in PassedBy(holder, history.PriorityOf(holder.Owner)))
             {
                 yield return Tell($"{holder} got its lease before {passed.Node}");
+            }
+
+            if (NotifiedDeadWaiters.Any(one => one.Node == holder.Node))
+            {
+                yield return Tell($"{holder} got its lease after its instance's session had ended");
             }
         }
     }
@@ -107,9 +134,17 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
                 && present.Priority >= priority
                 && !waiter.IsPaused
                 && !present.IsPaused
-                && !(present.IsCalled && present.Lease.IsShared && holder.IsShared)
+                && !(holder.IsShared && present.Lease.IsShared && MayHaveWaitedOnlyForOtherLocks(present))
             select present;
     }
+
+    /// <summary>Whether a multi-lock request may have been next in this queue at the moment of a grant in this transaction.</summary>
+    /// <remarks>
+    /// The log shows only the final state of a transaction, which can batch several changes. If a request with a higher priority joins
+    /// after the grant, the multi-lock request is no longer next in that final state.
+    /// </remarks>
+    private bool MayHaveWaitedOnlyForOtherLocks(LoggedWaiter waiter) =>
+        waiter.IsCalled || (waiter.IsJoint && After.Waiters.Any(other => other.Priority > waiter.Priority));
 }
 
 /// <summary>The holders and waiters stored in a resource's znode.</summary>
@@ -156,12 +191,23 @@ internal sealed record LoggedHolder(
 }
 
 /// <param name="Node">The name that the lease's znode will have.</param>
+/// <param name="Place">The name of the ephemeral znode of the waiter's instance.</param>
 /// <param name="Lease">The requested lease.</param>
+/// <param name="IsJoint">Whether the waiter is a multi-lock request or a conversion.</param>
 /// <param name="IsCalled">Whether the waiter is first in this queue but still waits for other resources.</param>
 /// <param name="IsNamed">Whether a departing holder named this waiter as its successor.</param>
 /// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
 /// <param name="Priority">The priority. Higher priorities are served first.</param>
-internal sealed record LoggedWaiter(string Node, LoggedLease Lease, bool IsCalled, bool IsNamed, bool IsPaused, int Priority);
+internal sealed record LoggedWaiter(
+    string Node,
+    string Place,
+    LoggedLease Lease,
+    bool IsJoint,
+    bool IsCalled,
+    bool IsNamed,
+    bool IsPaused,
+    int Priority
+);
 
 /// <param name="Owner">The holder's name.</param>
 /// <param name="Mode">1 for a shared lease.</param>
