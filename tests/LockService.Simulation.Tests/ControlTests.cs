@@ -14,7 +14,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     /// <summary>The number of operations within which a mutant must be detected.</summary>
     private const string Operations = "200000";
 
-    private const string Usual = "granted-beside-readers";
+    private const string Usual = "exclusive-grant-despite-readers";
 
     [Fact]
     public void Edits_of_every_mutant_still_apply_to_the_current_sources() =>

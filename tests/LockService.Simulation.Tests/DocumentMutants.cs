@@ -13,7 +13,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "read-at-several-moments",
+                Name = "transaction-without-consistent-read",
                 Guard = "A transaction reads all its znodes in one request.",
                 Checker = "transfers",
                 Edits =
@@ -30,7 +30,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "transaction-without-record",
+                Name = "transaction-without-idempotency-record",
                 Guard = "A transaction writes its idempotency record atomically with its effect, so that a retry has no effect.",
                 Checker = "counters",
                 Edits =
@@ -47,7 +47,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "published-whoever-computes",
+                Name = "publish-without-lease",
                 Guard = "A value is published only in the transaction that ends its loader's lease.",
                 Checker = "once",
                 Edits = [new("src/LockService.Recipes/Once/OnceRecipe.cs", "() => loader.TryRelease() && document", "() => document")],
@@ -57,7 +57,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "computed-beside-a-value",
+                Name = "loader-without-recheck",
                 Guard = "A client that gets the loader's lease checks again whether a value was published in the meantime.",
                 Checker = "once",
                 Edits =
@@ -74,7 +74,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "poll-answered-from-the-past",
+                Name = "long-poll-returns-stale-state",
                 Guard = "A long poll returns only a state that is newer than the state it started from.",
                 Checker = "configuration",
                 Edits = [new("src/LockService.Recipes/Engine/Documents/DocumentDirectory.cs", " && node.Stat.ModifiedZxid > after", "")],
@@ -84,7 +84,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "stream-goes-back",
+                Name = "stream-reports-stale-state",
                 Guard = "An event stream never reports a state older than its initial state.",
                 Checker = "configuration",
                 Edits =
@@ -101,7 +101,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "refused-from-memory",
+                Name = "rejection-from-stale-cache",
                 Guard = "A change is never rejected from cached state alone, because another instance may have written since.",
                 Checker = "configuration",
                 Edits =
@@ -118,7 +118,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "enqueued-for-a-time-that-had-its-message",
+                Name = "schedule-without-version-check",
                 Guard = "A schedule's message is enqueued only if the schedule has not changed since it was found due.",
                 Checker = "schedules",
                 Edits =
@@ -135,7 +135,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "given-back-under-others",
+                Name = "refund-despite-later-reservations",
                 Guard = "A cancelled reservation is not refunded if later reservations exist, because their times are already fixed.",
                 Checker = "rate-limits",
                 Edits = [new("src/LockService.Recipes/RateLimits/TokenBucket.cs", "LastDueAt > due + RoundingMs ? null : ", "")],
@@ -145,7 +145,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "full-beside-those-who-wait",
+                Name = "limit-removal-drops-reservations",
                 Guard = "Removing a limit keeps the reservations of waiting clients, who would otherwise be served on top of a full limit.",
                 Checker = "rate-limits",
                 Edits =
@@ -162,7 +162,7 @@ internal static class DocumentMutants
         (
             new()
             {
-                Name = "window-that-forgets-too-soon",
+                Name = "rate-limit-window-too-short",
                 Guard = "A grant counts against the limit for a full window.",
                 Checker = "rate-limits",
                 Edits = [new("src/LockService.Recipes/RateLimits/RateLimitPolicy.cs", "takenAt + WindowMs", "takenAt + (WindowMs / 2)")],

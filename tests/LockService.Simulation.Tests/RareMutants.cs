@@ -14,7 +14,7 @@ internal static class RareMutants
         (
             new()
             {
-                Name = "expired-whatever-its-version",
+                Name = "expiry-without-version-check",
                 Guard = "Expiry is conditional on the lease's version, so that a renewal that commits first wins.",
                 Checker = "leases",
                 Edits =
@@ -31,7 +31,7 @@ internal static class RareMutants
         (
             new()
             {
-                Name = "refused-beside-its-twin",
+                Name = "rejection-without-idempotency-lookup",
                 Guard =
                     "Before a request is rejected, its idempotency record is looked up, because a concurrent attempt may have succeeded.",
                 Checker = "leases",
@@ -49,7 +49,7 @@ internal static class RareMutants
         (
             new()
             {
-                Name = "read-of-an-older-tree",
+                Name = "read-without-sync",
                 Guard = "A read is preceded by a sync, so that a lagging server cannot return stale data.",
                 Checker = "counters",
                 Edits =
@@ -76,7 +76,7 @@ internal static class RareMutants
         (
             new()
             {
-                Name = "looked-at-in-an-earlier-life",
+                Name = "read-only-lock-without-aba-check",
                 Guard = "A multi-lock write verifies that a lock which it only read was not deleted and re-created (ABA).",
                 Checker = "log",
                 Edits =

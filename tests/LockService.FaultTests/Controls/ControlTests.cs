@@ -17,7 +17,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     /// <summary>
     /// The mutant that runs by default. It returns a wrong fencing token with every grant, so it is detected immediately.
     /// </summary>
-    private const string Usual = "token-of-the-change-before";
+    private const string Usual = "fencing-token-off-by-one";
 
     /// <summary>
     /// How long each successive run injects faults. The next, longer run starts only if the mutant has not been detected.

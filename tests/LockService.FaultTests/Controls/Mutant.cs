@@ -9,7 +9,7 @@ namespace LockService.FaultTests.Controls;
 /// </summary>
 internal sealed record Mutant
 {
-    /// <summary>The name by which the mutant is selected, such as "marker-without-version".</summary>
+    /// <summary>The name by which the mutant is selected, such as "resend-without-sequence-check".</summary>
     internal required string Name { get; init; }
 
     /// <summary>Describes the guard that the mutant removes.</summary>

@@ -15,7 +15,7 @@ internal static class Mutants
     [
         new()
         {
-            Name = "queue-without-version",
+            Name = "lock-without-version-check",
             Guard = "A lock's znode is written only if it still has the version that the decision was based on.",
             Checker = "log",
             Edits =
@@ -29,14 +29,14 @@ internal static class Mutants
         },
         new()
         {
-            Name = "queue-of-an-earlier-life",
+            Name = "lock-without-aba-check",
             Guard = "A write requires a child from the state that it read, because a re-created znode repeats its versions (ABA).",
             Checker = "log",
             Edits = [new(LeaseNodes, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
         },
         new()
         {
-            Name = "granted-beside-readers",
+            Name = "exclusive-grant-despite-readers",
             Guard = "An exclusive lease is granted only when no holder remains, including shared holders.",
             Checker = "exclusion",
             Edits = [new(LeaseQueue, ": holders.Count == 0;", ": holders.TrueForAll(one => one.Mode == LockMode.Shared);")],
@@ -50,7 +50,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "lease-that-others-cannot-renew",
+            Name = "remote-renewal-ignored",
             Guard = "An instance restarts a lease's TTL when it sees that another instance has renewed the lease.",
             Checker = "leases",
             Edits =
@@ -64,7 +64,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "token-of-the-change-before",
+            Name = "fencing-token-off-by-one",
             Guard = "The fencing token is the zxid of the granting transaction.",
             Checker = "log",
             Edits =
@@ -78,7 +78,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "waiter-that-stays",
+            Name = "waiter-never-removed",
             Guard = "A waiter is removed from the queue however its wait ends.",
             Checker = "convergence",
             Edits =
@@ -92,15 +92,15 @@ internal static class Mutants
         },
         new()
         {
-            Name = "granted-to-the-dead",
+            Name = "grant-without-liveness-check",
             Guard = "A lease is granted to another instance's waiter only if that instance is still alive.",
-            Checker = "leases",
+            Checker = "log",
             Nemeses = [(InstanceNemeses.Kill, 1)],
             Edits = [new(LeaseNodes, "if (isGranted)", "if (!isGranted)")],
         },
         new()
         {
-            Name = "open-as-soon-as-released",
+            Name = "minimum-hold-ignored",
             Guard = "A released lock stays unavailable until its minimum hold time has elapsed.",
             Checker = "jobs",
             Edits =
@@ -119,7 +119,7 @@ internal static class Mutants
     [
         new()
         {
-            Name = "marker-without-version",
+            Name = "resend-without-sequence-check",
             Guard = "A batch with an unknown outcome is resent with the same expected version of the sequence znode.",
             Checker = "leases",
             Nemeses = [(LinkNemeses.DropRepliesOfServers, 3), (ServerNemeses.KillFollower, 1)],
@@ -134,7 +134,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "unknown-told-as-undone",
+            Name = "unknown-outcome-reported-as-503",
             Guard = "A write that was sent and is unresolved at its deadline returns 504 (unknown), not 503 (not applied).",
             Checker = "counters",
             Nemeses = [(LinkNemeses.BlackHoleFromServers, 1)],
@@ -149,7 +149,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "record-that-nobody-finds",
+            Name = "idempotency-record-never-found",
             Guard = "A retry with the same idempotency key finds, and conflicts with, the record of the first attempt.",
             Checker = "counters",
             Nemeses = [(LinkNemeses.DropRepliesToClients, 1), (LinkNemeses.DropRepliesOfServers, 1)],
@@ -169,7 +169,7 @@ internal static class Mutants
     [
         new()
         {
-            Name = "acknowledged-with-anothers-lease",
+            Name = "acknowledgement-without-secret",
             Guard = "An acknowledgement must present the secret of the message's current lease.",
             Checker = "queue",
             Edits =
@@ -180,7 +180,7 @@ internal static class Mutants
         },
         new()
         {
-            Name = "groups-that-instances-do-not-share",
+            Name = "message-group-not-exclusive",
             Guard = "Leasing a message takes its group's znode, so that no instance leases a second message of the group.",
             Checker = "queue",
             Edits =
@@ -199,7 +199,7 @@ internal static class Mutants
     [
         new()
         {
-            Name = "work-given-on-too-soon",
+            Name = "revoked-partition-reassigned-early",
             Guard = "A revoked partition stays with its owner until the owner returns it or loses its lease.",
             Checker = "partitions",
             Edits =
@@ -218,7 +218,7 @@ internal static class Mutants
     [
         new()
         {
-            Name = "left-although-all-went-on",
+            Name = "barrier-timeout-ignores-release",
             Guard = "A participant that times out checks whether its generation was released in the meantime.",
             Checker = "barriers",
             Edits =
