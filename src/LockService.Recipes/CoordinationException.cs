@@ -46,6 +46,9 @@ public sealed class TooManyWaitersException : CoordinationException
 
     internal TooManyWaitersException(string kind, string name, int maxWaiters, int maxBytes)
         : base($"The queue of the {kind} '{name}' is full: the limit is {maxWaiters} waiters or {maxBytes / 1024} KiB. Retry later.") { }
+
+    internal TooManyWaitersException(string barrier, int maxRequests)
+        : base($"The barrier '{barrier}' already has {maxRequests} waiting requests, which is its limit. Retry later.") { }
 }
 
 /// <summary>

@@ -133,7 +133,7 @@ internal sealed class BarrierArrival(
             case ParticipantState.DuplicateWaiting:
                 throw new IdempotencyInProgressException();
             case ParticipantState.Full:
-                throw new TooManyWaitersException(MaxWaitingRequests);
+                throw new TooManyWaitersException(barrier, MaxWaitingRequests);
             case ParticipantState.Waiting:
                 _generation = step.Generation;
                 break;
@@ -227,20 +227,24 @@ internal sealed class BarrierArrival(
             return Unchanged(ParticipantState.KeyTaken, current);
         }
 
-        if (current.Callers.Count() >= MaxWaitingRequests)
+        BarrierDocument now = current.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
+        if (now.Participants.Count == options.Parties)
         {
-            return Unchanged(ParticipantState.Full, current);
+            return new(true, now.Next(), new BarrierStep(ParticipantState.Passed, now))
+            {
+                EndsWrite = true,
+                ExtraOperations = write => outcomes.AddTo(write, barrier, now, _id),
+            };
         }
 
-        BarrierDocument now = current.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
-        return now.Participants.Count == options.Parties
-                ? new(true, now.Next(), new BarrierStep(ParticipantState.Passed, now))
-                {
-                    EndsWrite = true,
-                    ExtraOperations = write => outcomes.AddTo(write, barrier, now, _id),
-                }
-            : options.Wait == TimeSpan.Zero
-                ? Unchanged(HasWaitingDuplicate(current) ? ParticipantState.DuplicateWaiting : ParticipantState.Incomplete, now)
+        if (options.Wait == TimeSpan.Zero)
+        {
+            return Unchanged(HasWaitingDuplicate(current) ? ParticipantState.DuplicateWaiting : ParticipantState.Incomplete, now);
+        }
+
+        // Only a request that would wait counts against the limit. A full barrier must still admit the last participant, which opens it.
+        return now.Callers.Count() > MaxWaitingRequests
+            ? Unchanged(ParticipantState.Full, current)
             : new(true, now, new BarrierStep(ParticipantState.Waiting, now)) { IsProvisional = true };
 
         Decision<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument reported) =>

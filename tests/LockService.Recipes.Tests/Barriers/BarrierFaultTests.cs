@@ -140,6 +140,33 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         });
 
     [Fact]
+    public Task Barrier_with_2000_waiting_requests_rejects_another_but_admits_the_last_participant() =>
+        Scenario.PlayAsync(async site =>
+        {
+            BarrierRecipe barriers = site.Start().Barriers;
+            Task<ArriveResult>[] waiting = [.. Enumerable.Range(0, 2_000).Select(_ => ArriveAs("a"))];
+            await site.PassAsync(TimeSpan.FromSeconds(2));
+
+            TooManyWaitersException full = await Assert.ThrowsAsync<TooManyWaitersException>(() => ArriveAs("a"));
+            Assert.Contains("'start'", full.Message, StringComparison.Ordinal);
+
+            Assert.IsType<ArriveResult.Passed>(await ArriveAs("b"));
+            Assert.All(await Task.WhenAll(waiting), result => Assert.IsType<ArriveResult.Passed>(result));
+
+            Task<ArriveResult> ArriveAs(string participant) =>
+                barriers.ArriveAsync(
+                    "start",
+                    new ArriveOptions
+                    {
+                        Participant = participant,
+                        Parties = 2,
+                        Wait = TimeSpan.FromMinutes(1),
+                    },
+                    default
+                );
+        });
+
+    [Fact]
     public async Task Cancelled_participant_leaves_at_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
