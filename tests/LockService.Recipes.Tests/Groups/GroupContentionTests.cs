@@ -70,6 +70,19 @@ public sealed class GroupContentionTests
         });
 
     [Fact]
+    public Task Leave_succeeds_after_the_member_znode_was_deleted_directly_in_ZooKeeper() =>
+        Scenario.PlayAsync(async site =>
+        {
+            GroupRecipe groups = site.Start().Groups;
+            MemberLease lease = await GroupTests.JoinedAsync(groups, "a");
+            await site.Observer.DeleteAsync($"{GroupPath}/{MemberRecord.NodeOf("a")}", -1);
+
+            Assert.True(await groups.LeaveAsync("g", lease.LeaseId, null));
+
+            Assert.Empty((await site.Observer.GetChildrenAsync(GroupPath))!.Names);
+        });
+
+    [Fact]
     public Task Join_cancelled_during_its_write_leaves_a_lease_that_expires_normally() =>
         Scenario.PlayAsync(async site =>
         {

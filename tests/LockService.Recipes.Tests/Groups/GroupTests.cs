@@ -2,6 +2,7 @@ using System.Text;
 using LockService.Recipes.Groups;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Tests.Store;
+using LockService.Recipes.Transactions;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
@@ -107,6 +108,19 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
             await Eventually.TrueAsync("the group is deleted", async () =>
                 await site.Observer.ExistsAsync("/lockservice/groups/g") is null
             );
+        });
+
+    [Fact]
+    public Task Group_is_deleted_after_a_transaction_has_released_its_last_member() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            MemberLease lease = await JoinedAsync(instance.Groups, "a");
+
+            await instance.Transactions.RunAsync([], [new TransactionOperation.Release(lease.LeaseId)], [], key: null, default);
+
+            await site.PassAsync(TimeSpan.FromSeconds(11));
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/groups/g"));
         });
 
     [Fact]

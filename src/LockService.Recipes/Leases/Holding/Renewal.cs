@@ -13,8 +13,9 @@ namespace LockService.Recipes.Leases.Holding;
 
 /// <summary>Renews a lease by rewriting its znode, conditional on the version that this instance has cached or read.</summary>
 /// <remarks>
-/// After a conflict with another renewal, it reads the lease and tries again. If expiry or release commits first, the znode is gone and the
-/// renewal fails. A lease that has reached its maximum hold time is not renewed, and expires normally.
+/// After a conflict with another renewal, <see cref="TransactionRunner"/> reads the lease and tries again. If expiry or release commits
+/// first, the znode is gone and the renewal fails. A lease that has reached its maximum hold time is not renewed, and expires normally.
+/// Each request has its own <see cref="Renewal"/> object.
 /// </remarks>
 internal sealed class Renewal(
     LeaseStore leaseStore,
@@ -22,12 +23,11 @@ internal sealed class Renewal(
     LeaseObserver observer,
     IExpiryHandler expiry,
     TransactionRunner transactions,
-    CommitPipelines pipelines,
     TimeProvider clock,
     Lease lease,
     RenewTerms terms,
     IdempotencyRecord? record
-)
+) : TransactionParticipant(lease.Resource.Path)
 {
     /// <summary>
     /// A renewal is rejected if less than this remains of the maximum hold time, because the lease could expire before the response
@@ -38,80 +38,80 @@ internal sealed class Renewal(
     private readonly string _path = lease.Path;
     private readonly long _arrived = clock.GetTimestamp();
 
+    /// <summary>The write of the current attempt; null if the lease has ended or cannot be renewed.</summary>
+    private PreparedRenewal? _prepared;
+
+    /// <summary>The lease as the caller has just read it; null to use this instance's cache.</summary>
+    private SeenLease? _seen;
+
+    internal override IReadOnlyList<string> Nodes { get; } = [lease.Path];
+
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RunAsync(Deadline, CancellationToken)" path="/returns"/>
-    internal Task<LockGrant?> RunAsync(SeenLease seen, Deadline deadline, CancellationToken cancellationToken) =>
-        RunFromAsync((seen.Version, seen.Held), deadline, cancellationToken);
-
-    /// <returns>Null if the lease has ended or reached its maximum hold time, or if the idempotency record already exists.</returns>
-    internal Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken) =>
-        RunFromAsync(observer.Known(_path) is (var version, HeldLease held) ? (version, held) : null, deadline, cancellationToken);
-
-    private async Task<LockGrant?> RunFromAsync(
-        (int Version, HeldLease Held)? current,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    )
+    internal Task<LockGrant?> RunAsync(SeenLease seen, Deadline deadline, CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            current ??= await ReadAsync(deadline, cancellationToken);
-            if (current is not { } old)
-            {
-                return null;
-            }
-
-            if (Prepare(old.Version, old.Held) is not { } renewal)
-            {
-                return null;
-            }
-
-            var write = new AtomicWrite(lease.Resource.Path);
-            AddTo(write, renewal);
-            CommitResult result = await pipelines.CommitAsync(write, deadline, cancellationToken);
-            if (result.Committed)
-            {
-                return Complete(renewal);
-            }
-
-            if (result.Part is not null)
-            {
-                return null;
-            }
-
-            switch (result.Error)
-            {
-                case ErrorCode.BadVersion:
-                    current = null;
-                    break;
-                case ErrorCode.NoNode:
-                    observer.Forget(_path);
-                    return null;
-                default:
-                    throw new StoreUnavailableException($"ZooKeeper rejected the renewal of the lease: {result.Error}.");
-            }
-        }
+        _seen = seen;
+        return RunAsync(deadline, cancellationToken);
     }
 
-    /// <summary>
-    /// Renews a lease, and changes its resource's queue in the same transaction. Do not use it for a lease that was converted to another
-    /// mode: it reports the znode's czxid as the fencing token, and a conversion issues a newer token.
-    /// </summary>
+    /// <returns>Null if the lease has ended or reached its maximum hold time, or if the idempotency record already exists.</returns>
+    internal async Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellationToken)
+    {
+        CommitResult? written = await transactions.RunAsync([this], () => _prepared is not null, _ => { }, deadline, cancellationToken);
+        return written is null ? null : Complete(_prepared!);
+    }
+
+    /// <summary>Renews a lease, and changes its resource's queue in the same transaction.</summary>
     /// <inheritdoc cref="RunAsync(Deadline, CancellationToken)" path="/returns"/>
     internal async Task<LockGrant?> RunWithQueueChangeAsync(Func<LeaseQueue, LeaseQueue> change, Deadline deadline)
     {
         DocumentParticipant<LeaseQueue?, bool> queue = leaseStore.Of(lease.Resource.Kind).Queues.Enlist(lease.Resource.Name);
-        var part = new RenewalParticipant(this);
         CommitResult? written = await transactions.RunAsync(
-            [queue, part],
+            [queue, this],
             () =>
-                part.Prepared is not null
+                _prepared is not null
                 && queue.Current.Content?.HolderOf(lease.Node) is not null
                 && queue.Apply(current => new(true, change(current.Content!), true)).IsEffective,
             _ => { },
             deadline
         );
-        return written is null ? null : Complete(part.Prepared!);
+        return written is null ? null : Complete(_prepared!);
+    }
+
+    internal override bool TryLoadCached()
+    {
+        if (_seen is not null)
+        {
+            _prepared = Prepare(_seen.Version, _seen.Held);
+        }
+        else if (observer.Known(_path) is (var version, HeldLease held))
+        {
+            _prepared = Prepare(version, held);
+        }
+
+        return _prepared is not null;
+    }
+
+    internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+    {
+        if (nodes[0] is null)
+        {
+            observer.Forget(_path);
+        }
+
+        _prepared = await leaseReader.InterpretAsync(lease, nodes[0]) is { } seen ? Prepare(seen.Version, seen.Held) : null;
+    }
+
+    internal override void AddTo(AtomicWrite write)
+    {
+        (int version, HeldLease held, LockGrant grant) = _prepared!;
+        using (write.ChargeTo(held.Record.Account, QuotaClass.Exempt))
+        {
+            write.SetData(_path, held.Record.ToBytes(), version);
+        }
+
+        terms.ExtraOperations?.Invoke(write);
+        record?.AddTo(write, LeaseOutcome.Of(grant.LeaseId, (long)grant.Ttl.TotalMilliseconds));
     }
 
     /// <summary>Computes the renewed record, limited by the maximum hold time.</summary>
@@ -157,17 +157,6 @@ internal sealed class Renewal(
             ? new PreparedRenewal(version, held with { Record = renewed }, ToGrant(renewed, ttl, held.Token))
             : null;
 
-    private void AddTo(AtomicWrite write, PreparedRenewal renewal)
-    {
-        using (write.ChargeTo(renewal.Held.Record.Account, QuotaClass.Exempt))
-        {
-            write.SetData(_path, renewal.Held.Record.ToBytes(), renewal.ExpectedVersion);
-        }
-
-        terms.ExtraOperations?.Invoke(write);
-        record?.AddTo(write, LeaseOutcome.Of(renewal.Grant.LeaseId, (long)renewal.Grant.Ttl.TotalMilliseconds));
-    }
-
     private LockGrant Complete(PreparedRenewal renewal)
     {
         LeaseRecord renewed = renewal.Held.Record;
@@ -182,36 +171,10 @@ internal sealed class Renewal(
 
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
-    private async Task<(int Version, HeldLease Held)?> ReadAsync(Deadline deadline, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        return (await leaseReader.FindAsync([lease], deadline))[0] is { } found ? (found.Version, found.Held) : null;
-    }
-
     private LockGrant ToGrant(LeaseRecord renewed, TimeSpan lasting, long token) =>
         lease.ToGrant(renewed, token, lasting, terms.Waited, clock.GetUtcNow() + lasting - clock.GetElapsedTime(_arrived));
 
     private sealed record PreparedRenewal(int ExpectedVersion, HeldLease Held, LockGrant Grant);
-
-    /// <summary>The renewal as part of a transaction, which reads the lease's znode again after every conflict.</summary>
-    private sealed class RenewalParticipant(Renewal renewal) : TransactionParticipant(renewal._path)
-    {
-        /// <summary>Null if the lease has ended or cannot be renewed.</summary>
-        internal PreparedRenewal? Prepared { get; private set; }
-
-        internal override IReadOnlyList<string> Nodes => [Resource];
-
-        internal override Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
-        {
-            Prepared =
-                nodes[0] is { } node && LeaseRecord.Parse(node.Data) is { } stored
-                    ? renewal.Prepare(node.Stat.Version, new HeldLease(stored, node.Stat.CreatedZxid))
-                    : null;
-            return Task.CompletedTask;
-        }
-
-        internal override void AddTo(AtomicWrite write) => renewal.AddTo(write, Prepared!);
-    }
 }
 
 /// <summary>The parameters of a renewal.</summary>
@@ -240,10 +203,9 @@ internal sealed class RenewalFactory(
     LeaseObserver observer,
     IExpiryHandler expiry,
     TransactionRunner transactions,
-    CommitPipelines pipelines,
     TimeProvider clock
 )
 {
     internal Renewal Create(Lease lease, RenewTerms terms, IdempotencyRecord? record) =>
-        new(leaseStore, leaseReader, observer, expiry, transactions, pipelines, clock, lease, terms, record);
+        new(leaseStore, leaseReader, observer, expiry, transactions, clock, lease, terms, record);
 }

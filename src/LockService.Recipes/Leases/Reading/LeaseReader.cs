@@ -137,15 +137,23 @@ internal sealed class LeaseReader(
         var seen = new SeenLease?[leases.Count];
         for (int i = 0; i < seen.Length; i++)
         {
-            if (nodes[i] is { } node && LeaseRecord.Parse(node.Data) is { Primary: null } record)
-            {
-                Observe(leases[i].Path, node, record);
-                long token = record.IsConverted ? await TokenAsync(leases[i]) ?? node.Stat.CreatedZxid : node.Stat.CreatedZxid;
-                seen[i] = new SeenLease(leases[i], node.Stat.Version, new HeldLease(record, token));
-            }
+            seen[i] = await InterpretAsync(leases[i], nodes[i]);
         }
 
         return seen;
+    }
+
+    /// <summary>Builds a lease's state from its znode, and tracks its expiry. Returns null if the lease does not exist.</summary>
+    internal async ValueTask<SeenLease?> InterpretAsync(Lease lease, NodeData? node)
+    {
+        if (node is null || LeaseRecord.Parse(node.Data) is not { Primary: null } record)
+        {
+            return null;
+        }
+
+        Observe(lease.Path, node, record);
+        long token = record.IsConverted ? await TokenAsync(lease) ?? node.Stat.CreatedZxid : node.Stat.CreatedZxid;
+        return new SeenLease(lease, node.Stat.Version, new HeldLease(record, token));
     }
 
     /// <summary>Starts to track the expiry of those leases that are not yet tracked.</summary>

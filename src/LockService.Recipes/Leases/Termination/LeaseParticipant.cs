@@ -3,7 +3,6 @@ using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
-using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
@@ -14,9 +13,8 @@ namespace LockService.Recipes.Leases.Termination;
 internal sealed class LeaseParticipant(
     LeaseStore leaseStore,
     LeaseTerminator terminator,
-    LeaseObserver observer,
+    MemberLeaseTerminator members,
     BoundKeysReader boundKeysReader,
-    LeaseMetrics metrics,
     Lease lease,
     IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues
 ) : TransactionParticipant(lease.Path)
@@ -125,7 +123,7 @@ internal sealed class LeaseParticipant(
     {
         if (_isReleased && queues.Count == 0)
         {
-            metrics.Ended(lease.Resource.Path, new Ending(lease.Node), observer.Forget(lease.Path));
+            members.OnEnded(lease, new Ending(lease.Node));
         }
     }
 }
@@ -134,11 +132,10 @@ internal sealed class LeaseParticipant(
 internal sealed class LeaseParticipantFactory(
     LeaseStore leaseStore,
     LeaseTerminator terminator,
-    LeaseObserver observer,
-    BoundKeysReader boundKeysReader,
-    LeaseMetrics metrics
+    MemberLeaseTerminator members,
+    BoundKeysReader boundKeysReader
 )
 {
     internal LeaseParticipant Create(Lease lease, IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues) =>
-        new(leaseStore, terminator, observer, boundKeysReader, metrics, lease, queues);
+        new(leaseStore, terminator, members, boundKeysReader, lease, queues);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
@@ -21,6 +22,7 @@ internal sealed class MemberLeaseTerminator(
     BoundKeysReader boundKeys,
     LeaseMetrics metrics,
     StoreReader store,
+    TransactionRunner transactions,
     CommitPipelines pipelines,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
@@ -35,54 +37,21 @@ internal sealed class MemberLeaseTerminator(
     /// <returns>False if nothing was changed, because the lease has already ended or has another version.</returns>
     internal async Task<bool> EndAsync(Lease lease, LeaseRecord record, Ending ending, IdempotencyRecord? outcome, Deadline deadline)
     {
-        IReadOnlyList<string> nodes = record.NodesOf(lease.Path);
-        BoundKeys? bound = null;
-        while (true)
+        var deletion = new MemberDeletion(observer, boundKeys, lease, record, ending);
+        if (await transactions.RunAsync([deletion], () => deletion.IsPossible, write => outcome?.AddTo(write, "true"u8), deadline) is null)
         {
-            var write = new AtomicWrite(lease.Resource.Path);
-            bound?.AddTo(write);
-            int before = write.Operations.Count;
-            for (int i = 0; i < nodes.Count; i++)
-            {
-                EndingNotice.AddDeletion(write, nodes[i], i == 0 ? ending.Version : -1, ending.Reason);
-            }
-
-            outcome?.AddTo(write, "true"u8);
-            CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
-            if (result.Committed)
-            {
-                metrics.Ended(lease.Resource.Path, ending, observer.Forget(lease.Path));
-                ScheduleGroupDeletion(lease.Resource.Path);
-                return true;
-            }
-
-            bool isLease = result.FailedIndex >= before && write.Operations[result.FailedIndex].Path == lease.Path;
-            if (result.Part is not null || (isLease && result.Error is ErrorCode.NoNode or ErrorCode.BadVersion))
-            {
-                if (result.Error == ErrorCode.NoNode)
-                {
-                    observer.Forget(lease.Path);
-                }
-
-                return false;
-            }
-
-            if (result.Error == ErrorCode.NoNode && result.FailedIndex >= before && nodes.Count > 1)
-            {
-                // The member's name znode was deleted directly in ZooKeeper. End the lease without it.
-                nodes = [lease.Path];
-            }
-            else if (result.Error == ErrorCode.NotEmpty || result.FailedIndex < before)
-            {
-                // Configuration keys are bound to the lease and must be deleted with it. Either the write did not include them all, or one
-                // of them has changed since it was read. Read them and try again.
-                bound = await boundKeys.ReadAsync([lease.Path], deadline);
-            }
-            else
-            {
-                throw new StoreUnavailableException($"ZooKeeper rejected the deletion of the lease: {result.Error}.");
-            }
+            return false;
         }
+
+        OnEnded(lease, ending);
+        return true;
+    }
+
+    /// <summary>Records that a member's lease has ended, and schedules the deletion of the group in case it is now empty.</summary>
+    internal void OnEnded(Lease lease, Ending ending)
+    {
+        metrics.Ended(lease.Resource.Path, ending, observer.Forget(lease.Path));
+        ScheduleGroupDeletion(lease.Resource.Path);
     }
 
     /// <summary>
@@ -103,6 +72,52 @@ internal sealed class MemberLeaseTerminator(
                     await pipelines.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None);
                 }
             });
+        }
+    }
+
+    /// <summary>The deletion of a member's znodes, as the only participant of a transaction.</summary>
+    /// <remarks>
+    /// The first attempt reads nothing: it assumes that both znodes exist and that no key is bound to the lease. ZooKeeper rejects the
+    /// write if either assumption is wrong, and the next attempt reads the znodes.
+    /// </remarks>
+    private sealed class MemberDeletion(LeaseObserver observer, BoundKeysReader boundKeys, Lease lease, LeaseRecord record, Ending ending)
+        : TransactionParticipant(lease.Resource.Path)
+    {
+        private bool _hasNameZnode = record.MemberNode is not null;
+        private BoundKeys? _bound;
+
+        /// <summary>False if the lease has ended, or no longer has the expected version.</summary>
+        internal bool IsPossible { get; private set; } = true;
+
+        /// <summary>The lease's znode, followed by the znode that reserves the member's name.</summary>
+        internal override IReadOnlyList<string> Nodes { get; } = record.NodesOf(lease.Path);
+
+        internal override bool TryLoadCached() => true;
+
+        internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+        {
+            if (nodes[0] is not { Stat: var stat })
+            {
+                observer.Forget(lease.Path);
+                IsPossible = false;
+                return;
+            }
+
+            IsPossible = ending.Version < 0 || ending.Version == stat.Version;
+
+            // The name znode is missing only if it was deleted directly in ZooKeeper. The lease must still be able to end.
+            _hasNameZnode = nodes is [_, not null];
+            _bound = IsPossible && stat.ChildCount > 0 ? await boundKeys.ReadAsync([lease.Path], deadline) : null;
+        }
+
+        internal override void AddTo(AtomicWrite write)
+        {
+            _bound?.AddTo(write);
+            EndingNotice.AddDeletion(write, lease.Path, ending.Version, ending.Reason);
+            if (_hasNameZnode)
+            {
+                EndingNotice.AddDeletion(write, Nodes[1], -1, ending.Reason);
+            }
         }
     }
 }
