@@ -73,22 +73,5 @@ internal static class RareMutants
             },
             "semaphores"
         ),
-        (
-            new()
-            {
-                Name = "read-only-lock-without-aba-check",
-                Guard = "A multi-lock write verifies that a lock which it only read was not deleted and re-created (ABA).",
-                Checker = "log",
-                Edits =
-                [
-                    new(
-                        "src/LockService.Recipes/Engine/Documents/DocumentParticipant.cs",
-                        "kind.Dependents?.AddTo(write, Resource, _written, _written);",
-                        ""
-                    ),
-                ],
-            },
-            "multiLocks"
-        ),
     ];
 }

@@ -154,6 +154,33 @@ public sealed class LockRaceTests
         });
 
     [Fact]
+    public Task Write_to_one_lock_is_decided_again_if_a_lock_that_it_only_read_was_recreated_with_the_same_version() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination stale = site.StartWithoutUpkeep();
+            Coordination other = site.Start();
+            LockGrant first = await Instances.GrantedAsync(stale.Locks.AcquireAsync("read", s_try with { Owner = "first" }, default));
+            await Instances.GrantedAsync(stale.Locks.AcquireAsync("written", s_try, default));
+            await other.Locks.ReleaseAsync("read", first.LeaseId);
+            await Instances.GrantedAsync(other.Locks.AcquireAsync("read", s_try with { Owner = "second" }, default));
+
+            LeaseStore leases = stale.Get<LeaseStore>();
+            var ownersSeen = new List<string>();
+            await leases.ChangeAsync(
+                [leases.Of(LeaseKind.Lock)["read"], leases.Of(LeaseKind.Lock)["written"]],
+                queues =>
+                {
+                    ownersSeen.Add(queues[0].Holders[0].Owner);
+                    return [queues[0], queues[1] with { Overtakings = 1 }];
+                },
+                stale.Get<CommitPipelines>().NewDeadline()
+            );
+
+            // The first decision used the cached lock, whose znode had version 0 like the new one.
+            Assert.Equal(["first", "second"], ownersSeen);
+        });
+
+    [Fact]
     public Task Multilock_waiter_removed_from_one_queue_rejoins_it_and_is_granted() =>
         Scenario.PlayAsync(async site =>
         {
