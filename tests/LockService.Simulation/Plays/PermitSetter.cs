@@ -114,7 +114,11 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
         Answer<SemaphoreState?> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
             new Answer<SemaphoreState?>(Answer<SemaphoreState?>.Ok, await service.Semaphores.GetAsync(name, aborted))
         );
-        if (answer.Value is not { Waiters: [var first, ..] } state || first.Permits > state.Available)
+
+        // A waiter whose client has disconnected stays listed for 10 s if it has an idempotency key, but is skipped. Ignore the waiters of
+        // clients that have finished their request.
+        PermitWaiter? first = answer.Value?.Waiters.FirstOrDefault(waiter => !history.Operations.Any(done => done.Owner == waiter.Owner));
+        if (answer.Value is not { } state || first is null || first.Permits > state.Available)
         {
             _seen.Remove(name);
         }
