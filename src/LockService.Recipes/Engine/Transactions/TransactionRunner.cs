@@ -40,7 +40,10 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
     /// <param name="addOperations">Adds further operations to the write, such as the idempotency record.</param>
     /// <param name="deadline">Bounds all attempts together.</param>
     /// <param name="cancellationToken">Withdraws a write that has not been sent, and stops waiting for one that has.</param>
-    /// <returns>The commit; null if <paramref name="decide"/> returned false or a <see cref="WritePart"/> was rejected.</returns>
+    /// <returns>
+    /// The commit. Null if <paramref name="decide"/> returned false, a <see cref="WritePart"/> was rejected, or a participant declared the
+    /// rejection final.
+    /// </returns>
     /// <exception cref="StoreUnavailableException">The transaction was not applied.</exception>
     /// <exception cref="EffectUnknownException">The transaction may have been applied.</exception>
     internal async Task<CommitResult?> RunAsync(
@@ -139,7 +142,10 @@ internal sealed class TransactionRunner(StoreReader store, BatchedReads reads, C
                 return result;
             }
 
-            if (result.Part is not null)
+            if (
+                result.Part is not null
+                || Array.Exists(used, participant => participant.IsFinalRejection(write.Operations[result.FailedIndex].Path, result.Error))
+            )
             {
                 return null;
             }

@@ -46,6 +46,9 @@ internal sealed class Renewal(
 
     internal override IReadOnlyList<string> Nodes { get; } = [lease.Path];
 
+    /// <summary>False, because sleeping would use up the half of the TTL within which a renewal must complete.</summary>
+    internal override bool MayBackOff => false;
+
     /// <summary>Renews a lease that the caller has just read.</summary>
     /// <inheritdoc cref="RunAsync(Deadline, CancellationToken)" path="/returns"/>
     internal Task<LockGrant?> RunAsync(SeenLease seen, Deadline deadline, CancellationToken cancellationToken)
@@ -66,6 +69,9 @@ internal sealed class Renewal(
     internal async Task<LockGrant?> RunWithQueueChangeAsync(Func<LeaseQueue, LeaseQueue> change, Deadline deadline)
     {
         DocumentParticipant<LeaseQueue?, bool> queue = leaseStore.Of(lease.Resource.Kind).Queues.Enlist(lease.Resource.Name);
+
+        // A write from cached state may first pause for another instance's turn, and that pause would count against the lease's TTL.
+        queue.IgnoresCache = true;
         CommitResult? written = await transactions.RunAsync(
             [queue, this],
             () =>
@@ -112,6 +118,18 @@ internal sealed class Renewal(
 
         terms.ExtraOperations?.Invoke(write);
         record?.AddTo(write, LeaseOutcome.Of(grant.LeaseId, (long)grant.Ttl.TotalMilliseconds));
+    }
+
+    internal override bool IsFinalRejection(string failedPath, ErrorCode error)
+    {
+        // The extra operations update a group member's other znode, which exists only as long as the lease.
+        bool hasEnded = error == ErrorCode.NoNode && (failedPath == _path || terms.ExtraOperations is not null);
+        if (hasEnded && failedPath == _path)
+        {
+            observer.Forget(_path);
+        }
+
+        return hasEnded;
     }
 
     /// <summary>Computes the renewed record, limited by the maximum hold time.</summary>

@@ -110,6 +110,16 @@ internal sealed class MemberLeaseTerminator(
             _bound = IsPossible && stat.ChildCount > 0 ? await boundKeys.ReadAsync([lease.Path], deadline) : null;
         }
 
+        internal override bool IsFinalRejection(string failedPath, ErrorCode error)
+        {
+            if (failedPath == lease.Path && error == ErrorCode.NoNode)
+            {
+                observer.Forget(lease.Path);
+            }
+
+            return failedPath == lease.Path && error is ErrorCode.NoNode or ErrorCode.BadVersion;
+        }
+
         internal override void AddTo(AtomicWrite write)
         {
             _bound?.AddTo(write);
