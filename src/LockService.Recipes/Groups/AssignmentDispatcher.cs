@@ -79,6 +79,7 @@ internal sealed class AssignmentDispatcher(
             return new AssignmentResult.Ended();
         }
 
+        cancellationToken.ThrowIfCancellationRequested();
         var request = new PendingAssignment(caller, options.Partitions, options.Released, pipelines.NewDeadline());
         writer.Add(request);
         return await request.WaitAsync(cancellationToken);

@@ -139,6 +139,7 @@ public sealed class QueueRecipe
             key,
             (record, deadline) =>
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 var call = new PendingEnqueue(messages, deadline, record);
                 queue.Enqueues.Add(call);
                 return call.WaitAsync(cancellationToken);
@@ -450,6 +451,7 @@ public sealed class QueueRecipe
         CancellationToken cancellationToken
     )
     {
+        cancellationToken.ThrowIfCancellationRequested();
         using IDisposable? seat = wait > TimeSpan.Zero ? Waiters.Reserve(1) : null;
         using CancellationTokenRegistration draining = _lifetime.Draining.UnsafeRegister(
             static state => ((DequeueLoop)state!).Signal(),

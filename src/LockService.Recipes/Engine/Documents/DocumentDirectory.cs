@@ -137,6 +137,9 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         CancellationToken cancellationToken
     )
     {
+        // An idle writer sends the change before Add returns, too early for WaitAsync to withdraw it. By now, a client that disconnected
+        // may have retried and been rejected, and would not expect this attempt to take effect afterwards.
+        cancellationToken.ThrowIfCancellationRequested();
         try
         {
             if (Interlocked.Increment(ref _waiting) > MaxWaiting)

@@ -4,6 +4,7 @@ namespace LockService.Recipes.Store.Batching;
 internal abstract class BatchedRequest<TAnswer>() : TaskCompletionSource<TAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     /// <summary>Waits for the result. Cancellation ends the wait, but the request may still be executed.</summary>
+    /// <remarks>An idle queue starts on a request as soon as it is added, so check the token before adding a request that writes.</remarks>
     internal Task<TAnswer> WaitAsync(CancellationToken cancellationToken) =>
         cancellationToken.CanBeCanceled ? WaitOrCancelAsync(cancellationToken) : Task;
 
