@@ -115,6 +115,17 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
+    public void Waiter_that_disconnects_after_the_expiry_may_block_the_lock_for_its_TTL()
+    {
+        // The lease ended between 1,000 and 1,010 ms; the limit is 5 s.
+        LockOperation[] lease = [Grant("a", 0, 10, 1), Grant("b", 500, 8_500, 2).After(7_990)];
+
+        Accepted([.. lease, HungUp("may have been granted", 400, 1_020, 1_020) with { Ttl = Ms(3_000) }]);
+        Rejected([.. lease, HungUp("short TTL", 400, 1_020, 1_020) with { Ttl = Ms(2_000) }]);
+        Rejected([.. lease, HungUp("left before the expiry", 400, 990, 990) with { Ttl = Ms(3_000) }]);
+    }
+
+    [Fact]
     public void Overshoot_during_faults_has_its_own_limit_and_statistics()
     {
         LockHistory history = History(

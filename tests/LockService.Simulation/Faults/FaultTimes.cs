@@ -14,6 +14,12 @@ internal sealed class FaultTimes
     /// <summary>The number of ZooKeeper round trips from an expiry to the next grant, allowing for one retried write.</summary>
     private const int RoundTrips = 6;
 
+    /// <summary>
+    /// The further round trips of a waiter whose wait times out during the handover. The waiter first tries to leave the queue, which takes
+    /// a read and a write, and only then finds and returns its lease.
+    /// </summary>
+    private const int WithdrawalRoundTrips = 2;
+
     /// <summary>How long ZooKeeper calls that were in flight at the end of a fault may still take.</summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(3);
 
@@ -49,7 +55,8 @@ internal sealed class FaultTimes
     internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance) =>
         lease =>
         {
-            TimeSpan calm = s_calm + (4 * drift * lease.Ttl) + (2 * RoundTrips * distance);
+            int roundTrips = RoundTrips + (lease.HadWaitTimedOut ? WithdrawalRoundTrips : 0);
+            TimeSpan calm = s_calm + (4 * drift * lease.Ttl) + (2 * roundTrips * distance);
             TimeSpan[] ends =
             [
                 .. _times.Where(time => time.From <= lease.Granted && time.To >= lease.End - lease.Ttl - calm).Select(time => time.To),

@@ -59,10 +59,15 @@ public static class LeaseChecker
             foreach ((Tenure before, Tenure next) in RanOutBefore(tenures))
             {
                 TimeSpan end = before.LatestEnd!.Value;
-                TimeSpan othersLeft = LastToLeave(gaveUp[next.Grant.Lock], next.Grant);
+                TimeSpan othersLeft = LastToLeave(gaveUp[next.Grant.Lock], next.Grant, before.CertainUntil);
                 TimeSpan since = next.Grant.Completed - (othersLeft > end ? othersLeft : end);
                 TimeSpan late = since > TimeSpan.Zero ? since : TimeSpan.Zero;
-                OvershootLimit most = limit(new RunOutLease(end, next.Grant.Completed, before.Grant.Ttl));
+                OvershootLimit most = limit(
+                    new RunOutLease(end, next.Grant.Completed, before.Grant.Ttl)
+                    {
+                        HadWaitTimedOut = next.Grant.Invoked + next.Grant.Wait < next.Grant.Completed,
+                    }
+                );
                 (
                     othersLeft > end ? behindOthers
                     : most.AllowsForFaults ? faulty
@@ -137,12 +142,20 @@ public static class LeaseChecker
     /// Returns when the last unsuccessful waiter that may have been ahead of <paramref name="grant"/> left the queue. If that is after the
     /// expiry, the overshoot is measured from then, because it was not this client's turn before.
     /// </summary>
-    private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant) =>
+    /// <remarks>
+    /// A waiter that was still connected at <paramref name="earliestExpiry"/> may have been granted the lock at the moment of its
+    /// disconnect. No client learns of that lease, and it lasts for its TTL (guarantee 7).
+    /// </remarks>
+    private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant, TimeSpan earliestExpiry) =>
         gaveUp
             .Where(other => !other.Shared || !grant.Shared)
             .Where(other => other.Invoked < grant.Invoked + s_queueing)
             .Where(other => other.Completed <= grant.Completed || other.Invoked + other.Wait <= grant.Completed)
-            .Select(other => other.Outcome == CallOutcome.Unknown ? other.Completed + s_queueing : other.Completed)
+            .Select(other =>
+                other.Outcome != CallOutcome.Unknown ? other.Completed
+                : other.Completed < earliestExpiry ? other.Completed + s_queueing
+                : other.Completed + (other.Ttl > s_queueing ? other.Ttl : s_queueing)
+            )
             .DefaultIfEmpty(TimeSpan.MinValue)
             .Max();
 
@@ -168,7 +181,11 @@ public static class LeaseChecker
 /// <param name="End">The latest time at which its TTL can have elapsed.</param>
 /// <param name="Granted">When the next holder received its grant.</param>
 /// <param name="Ttl">The lease's TTL.</param>
-public sealed record RunOutLease(TimeSpan End, TimeSpan Granted, TimeSpan Ttl);
+public sealed record RunOutLease(TimeSpan End, TimeSpan Granted, TimeSpan Ttl)
+{
+    /// <summary>Whether the next holder's wait had elapsed before it received the grant.</summary>
+    public bool HadWaitTimedOut { get; init; }
+}
 
 /// <summary>The permitted overshoot of one expired lease.</summary>
 /// <param name="Most">The maximum delay from the expiry to the next grant.</param>
