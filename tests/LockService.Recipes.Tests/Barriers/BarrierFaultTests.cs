@@ -148,10 +148,10 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
             await site.PassAsync(TimeSpan.FromSeconds(2));
 
             TooManyWaitersException full = await Assert.ThrowsAsync<TooManyWaitersException>(() => ArriveAs("a"));
-            Assert.Contains("'start'", full.Message, StringComparison.Ordinal);
 
             Assert.IsType<ArriveResult.Passed>(await ArriveAs("b"));
             Assert.All(await Task.WhenAll(waiting), result => Assert.IsType<ArriveResult.Passed>(result));
+            Assert.Contains("'start'", full.Message, StringComparison.Ordinal);
 
             Task<ArriveResult> ArriveAs(string participant) =>
                 barriers.ArriveAsync(

@@ -181,6 +181,22 @@ public sealed class LockRaceTests
         });
 
     [Fact]
+    public Task Renewal_of_a_cached_lease_that_another_instance_released_fails_after_one_round_trip() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork far = site.NewNetwork();
+            await using Coordination stale = site.StartWithoutUpkeep(network: far);
+            LockGrant grant = await Instances.GrantedAsync(stale.Locks.AcquireAsync("l", s_try, default));
+            await site.Start().Locks.ReleaseAsync("l", grant.LeaseId);
+            far.Latency = TimeSpan.FromMilliseconds(200);
+            TimeSpan sent = site.Now;
+
+            Assert.Null(await stale.Locks.RenewAsync("l", grant.LeaseId, null, null, default));
+
+            site.AssertTook(sent, 2 * far.Latency);
+        });
+
+    [Fact]
     public Task Multilock_waiter_removed_from_one_queue_rejoins_it_and_is_granted() =>
         Scenario.PlayAsync(async site =>
         {

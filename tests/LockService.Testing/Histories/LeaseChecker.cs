@@ -142,22 +142,30 @@ public static class LeaseChecker
     /// Returns when the last unsuccessful waiter that may have been ahead of <paramref name="grant"/> left the queue. If that is after the
     /// expiry, the overshoot is measured from then, because it was not this client's turn before.
     /// </summary>
-    /// <remarks>
-    /// A waiter that was still connected at <paramref name="earliestExpiry"/> may have been granted the lock at the moment of its
-    /// disconnect. No client learns of that lease, and it lasts for its TTL (guarantee 7).
-    /// </remarks>
     private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant, TimeSpan earliestExpiry) =>
         gaveUp
             .Where(other => !other.Shared || !grant.Shared)
             .Where(other => other.Invoked < grant.Invoked + s_queueing)
             .Where(other => other.Completed <= grant.Completed || other.Invoked + other.Wait <= grant.Completed)
-            .Select(other =>
-                other.Outcome != CallOutcome.Unknown ? other.Completed
-                : other.Completed < earliestExpiry ? other.Completed + s_queueing
-                : other.Completed + (other.Ttl > s_queueing ? other.Ttl : s_queueing)
-            )
+            .Select(other => BlocksUntil(other, earliestExpiry))
             .DefaultIfEmpty(TimeSpan.MinValue)
             .Max();
+
+    /// <summary>Returns the latest time at which an unsuccessful waiter can have blocked the waiters behind it.</summary>
+    /// <remarks>
+    /// A waiter that was still connected at <paramref name="earliestExpiry"/> may have been granted the lock at the moment of its
+    /// disconnect. No client learns of that lease, and it lasts for its TTL (guarantee 7).
+    /// </remarks>
+    private static TimeSpan BlocksUntil(LockOperation waiter, TimeSpan earliestExpiry)
+    {
+        if (waiter.Outcome != CallOutcome.Unknown)
+        {
+            return waiter.Completed;
+        }
+
+        bool mayHaveLease = waiter.Completed >= earliestExpiry;
+        return waiter.Completed + (mayHaveLease && waiter.Ttl > s_queueing ? waiter.Ttl : s_queueing);
+    }
 
     /// <summary>Pairs each grant with the earlier conflicting grant that ends last.</summary>
     private static IEnumerable<(Tenure Before, Tenure Next)> ConflictingPairs(Tenure[] tenures, Func<Tenure, TimeSpan> end)

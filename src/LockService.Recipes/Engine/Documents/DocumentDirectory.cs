@@ -137,8 +137,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         CancellationToken cancellationToken
     )
     {
-        // An idle writer sends the change before Add returns, too early for WaitAsync to withdraw it. By now, a client that disconnected
-        // may have retried and been rejected, and would not expect this attempt to take effect afterwards.
+        // A cancelled request must not write: its client may already have retried and been rejected, and would not expect the first attempt
+        // to take effect afterwards. Check here, because an idle writer sends the change before WaitAsync can withdraw it.
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

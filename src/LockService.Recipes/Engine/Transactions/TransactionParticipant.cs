@@ -62,8 +62,9 @@ internal abstract class TransactionParticipant(string resource)
     internal abstract void AddTo(AtomicWrite write);
 
     /// <summary>
-    /// Called first after ZooKeeper has rejected the write. Returns true if no further attempt can succeed, for example because a lease has
-    /// ended. The transaction then ends without another read.
+    /// Called after ZooKeeper has rejected the write, before <see cref="RecoverAsync"/>. Returns true if no further attempt can succeed,
+    /// for example because a lease has ended. The transaction then ends without another read, so the participant must discard its cached
+    /// state in this method.
     /// </summary>
     internal virtual bool IsFinalRejection(string failedPath, ErrorCode error) => false;
 

@@ -46,7 +46,7 @@ internal sealed class Renewal(
 
     internal override IReadOnlyList<string> Nodes { get; } = [lease.Path];
 
-    /// <summary>False, because sleeping would use up the half of the TTL within which a renewal must complete.</summary>
+    /// <summary>A renewal fails if it takes more than half of the TTL, so it retries conflicts without sleeping.</summary>
     internal override bool MayBackOff => false;
 
     /// <summary>Renews a lease that the caller has just read.</summary>
@@ -122,7 +122,7 @@ internal sealed class Renewal(
 
     internal override bool IsFinalRejection(string failedPath, ErrorCode error)
     {
-        // The extra operations update a group member's other znode, which exists only as long as the lease.
+        // ExtraOperations update the znode that holds a group member's data. If that znode is missing, the member no longer exists.
         bool hasEnded = error == ErrorCode.NoNode && (failedPath == _path || terms.ExtraOperations is not null);
         if (hasEnded && failedPath == _path)
         {
