@@ -166,6 +166,19 @@ public sealed class CommitPipelineLoadTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
+    public void Pipeline_counts_as_busy_from_the_moment_it_takes_a_batch_until_it_finds_its_queue_empty()
+    {
+        var queue = new WriteQueue(100, 1_000_000);
+        Assert.True(queue.TryAdd(new PendingWrite(Creation("/x"), long.MaxValue, 0)));
+
+        Assert.Single(queue.Take(1, 10_000));
+        Assert.Equal((0, true), queue.Load);
+
+        Assert.Empty(queue.Take(1, 10_000));
+        Assert.Equal((0, false), queue.Load);
+    }
+
+    [Fact]
     public async Task Closed_queue_fails_its_writes_and_rejects_new_ones()
     {
         var queue = new WriteQueue(100, 1_000_000);

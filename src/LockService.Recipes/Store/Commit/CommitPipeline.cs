@@ -84,7 +84,7 @@ internal sealed partial class CommitPipeline : IAsyncDisposable
     }
 
     /// <summary>The load, for choosing between pipelines: how full the queue is, and whether a batch is in flight.</summary>
-    internal (double Waiting, bool IsBusy) Load => (_waiting.Fullness, _inFlight is not null);
+    internal (double Fullness, bool IsBusy) Load => _waiting.Load;
 
     /// <summary>Submits a write and waits for its outcome.</summary>
     /// <returns>The commit, or the error of the operation that failed.</returns>

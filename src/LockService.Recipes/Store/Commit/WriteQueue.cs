@@ -7,6 +7,7 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
     private Queue<PendingWrite> _waiting = new();
     private long _bytes;
     private bool _closed;
+    private bool _isBusy;
 
     /// <summary>Adds a write; false if the queue is full or closed.</summary>
     internal bool TryAdd(PendingWrite write)
@@ -36,19 +37,28 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
         }
     }
 
-    /// <summary>How close the queue is to its nearer limit, from 0 to 1.</summary>
-    internal double Fullness
+    /// <summary>
+    /// How close the queue is to its nearer limit, from 0 to 1, and whether the pipeline is still working on the last batch that it took.
+    /// </summary>
+    /// <remarks>
+    /// Both values change under one lock. Otherwise a pipeline would look idle between taking a batch and sending it, and would be chosen
+    /// for another write although an idle pipeline exists.
+    /// </remarks>
+    internal (double Fullness, bool IsBusy) Load
     {
         get
         {
             lock (_gate)
             {
-                return Math.Max((double)_waiting.Count / maxWrites, (double)_bytes / maxBytes);
+                return (Math.Max((double)_waiting.Count / maxWrites, (double)_bytes / maxBytes), _isBusy);
             }
         }
     }
 
-    /// <summary>Dequeues the oldest writes up to the given limits. The first write is taken even if it exceeds them.</summary>
+    /// <summary>
+    /// Dequeues the oldest writes up to the given limits. The first write is taken even if it exceeds them. The queue then reports its
+    /// pipeline as busy (<see cref="Load"/>) until a call returns no writes.
+    /// </summary>
     internal List<PendingWrite> Take(int operations, int bytes)
     {
         var taken = new List<PendingWrite>();
@@ -70,6 +80,8 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
                     taken.Add(next);
                 }
             }
+
+            _isBusy = taken.Count > 0;
         }
 
         return taken;
