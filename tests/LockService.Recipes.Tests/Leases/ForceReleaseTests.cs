@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Tests.Store;
+using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Microsoft.Extensions.Logging;
 using Xunit;
@@ -149,36 +151,63 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Force_release_succeeds_while_the_lock_keeps_changing_hands()
+    public async Task Force_release_succeeds_while_the_lock_keeps_changing_hands_and_fails_only_the_requests_that_it_revokes()
     {
         LockRecipe locks = _instances.Start().Locks;
-        LockRecipe other = _instances.Start().Locks;
+        await using TestInstance breaking = await TestInstance.StartAsync(zooKeeper, _instances.Chroot);
         using var stop = new CancellationTokenSource();
-        Task[] users =
-        [
-            .. Enumerable
-                .Range(0, 4)
-                .Select(_ =>
-                    Task.Run(async () =>
-                    {
-                        while (!stop.IsCancellationRequested)
-                        {
-                            LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_wait, default));
-                            await locks.ReleaseAsync("report", grant.LeaseId);
-                        }
-                    })
-                ),
-        ];
+        var failedOwners = new ConcurrentQueue<string>();
+        Task[] clients = [.. Enumerable.Range(0, 4).Select(client => Task.Run(() => AcquireAndReleaseAsync(client)))];
 
         for (int i = 0; i < 20; i++)
         {
-            await other.ForceReleaseAsync("report", s_break);
+            await breaking.Locks.ForceReleaseAsync("report", s_break);
         }
 
         await stop.CancelAsync();
-        await Eventually.CompletesAsync("all clients were granted the lock", Task.WhenAll(users));
+        await Eventually.CompletesAsync("all clients have finished", Task.WhenAll(clients));
         await _instances.QueueIsAsync("report", 0);
+        string revoked = string.Join('\n', breaking.LockLog.Lines);
+        Assert.All(failedOwners, owner => Assert.Contains($"'{owner}'", revoked, StringComparison.Ordinal));
+
+        async Task AcquireAndReleaseAsync(int client)
+        {
+            for (int request = 0; !stop.IsCancellationRequested; request++)
+            {
+                string owner = $"{client}-{request}";
+                try
+                {
+                    LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_wait with { Owner = owner }, default));
+                    await locks.ReleaseAsync("report", grant.LeaseId);
+                }
+                catch (StoreUnavailableException)
+                {
+                    failedOwners.Enqueue(owner);
+                }
+            }
+        }
     }
+
+    [Fact]
+    public Task Waiter_revoked_before_its_instance_sees_the_grant_gets_a_retryable_error() =>
+        Scenario.PlayAsync(async site =>
+        {
+            StoreUnavailableException error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                RevokeUnseenGrantAsync(site, s_wait)
+            );
+
+            Assert.Contains("force-released", error.Message, StringComparison.Ordinal);
+            Assert.IsType<AcquireResult.Granted>(await site.Start().Locks.AcquireAsync("report", s_try, default));
+        });
+
+    [Fact]
+    public Task Waiter_with_an_idempotency_key_revoked_before_its_instance_sees_the_grant_learns_that_its_lease_has_ended() =>
+        Scenario.PlayAsync(async site =>
+        {
+            AcquireResult result = await RevokeUnseenGrantAsync(site, s_wait with { Key = IdempotentRequestsTests.Request("waiter") });
+
+            Assert.IsType<AcquireResult.Ended>(result);
+        });
 
     [Fact]
     public async Task Force_release_logs_actor_reason_and_holders_in_one_escaped_line_without_lease_ids()
@@ -229,5 +258,21 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await locks.ForceReleaseAsync("report", s_break with { Key = IdempotentRequestsTests.Request("k") });
 
         Assert.Empty(await _instances.ContendersAsync("report"));
+    }
+
+    /// <summary>Hands the lock to a waiter and revokes its lease, while the waiter's instance receives nothing from ZooKeeper.</summary>
+    /// <returns>The result of the waiter's request.</returns>
+    private static async Task<AcquireResult> RevokeUnseenGrantAsync(VirtualSite site, AcquireOptions waiter)
+    {
+        VirtualNetwork network = site.NewNetwork();
+        LockRecipe locks = site.Start().Locks;
+        LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+        Task<AcquireResult> waiting = site.Start(network: network).Locks.AcquireAsync("report", waiter, default);
+        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+
+        network.Stall(TimeSpan.FromMilliseconds(500), ProxyDirections.ToClient);
+        await locks.ReleaseAsync("report", held.LeaseId);
+        await locks.ForceReleaseAsync("report", s_break);
+        return await waiting;
     }
 }

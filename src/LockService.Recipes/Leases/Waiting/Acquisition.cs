@@ -375,7 +375,7 @@ internal sealed class Acquisition(
         {
             var terms = new RenewTerms(ttl, MayShorten: false, clock.GetElapsedTime(arrivedAt));
             _grant = await renewals.Create(request.Lease, terms, record: null).RunAsync(pipelines.NewDeadline(), cancellationToken)
-                ?? throw new StoreUnavailableException("The lease was granted, but expired before it could be returned.");
+                ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
         }
         else
         {

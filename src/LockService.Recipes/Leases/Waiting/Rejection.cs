@@ -20,10 +20,13 @@ internal sealed class Rejection(
 
     internal bool HasWaited { get; init; }
 
-    /// <summary>Whether another write removed the waiter from its queue.</summary>
+    /// <summary>Whether another write removed the waiter from its queue, or ended its lease before this instance saw the grant.</summary>
     internal bool IsDropped { get; init; }
 
-    /// <exception cref="StoreUnavailableException">The waiter lost its queue position, for example through a session expiry.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The waiter lost its queue position, for example through a session expiry, or its lease was force-released before this instance saw
+    /// the grant. Both leave no trace of the request in the queue, so they cannot be told apart.
+    /// </exception>
     internal async Task<AcquireResult> DescribeAsync(CancellationToken cancellationToken)
     {
         if (request.Options.Permits > 0 && LimitConflict(seen[0].Limit) is { } conflict)
@@ -35,7 +38,9 @@ internal sealed class Rejection(
         {
             return HasLostLease || await IsServedElsewhereAsync(cancellationToken)
                 ? new AcquireResult.Ended()
-                : throw new StoreUnavailableException("The request lost its position in the queue of waiters.");
+                : throw new StoreUnavailableException(
+                    "The request lost its position in the queue of waiters, or its lease was force-released before it could be returned."
+                );
         }
 
         LockState[] states = await leaseReader.DescribeAsync(

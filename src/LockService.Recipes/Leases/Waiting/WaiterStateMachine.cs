@@ -209,7 +209,8 @@ internal enum WaiterEvent
 
     /// <summary>
     /// Another write removed the waiter from a queue: a retry with the same key replaced it, its instance was considered dead, the
-    /// semaphore shrank, or the lease that it wanted to convert ended.
+    /// semaphore shrank, or the lease that it wanted to convert ended. A lease that is granted and then force-released before this instance
+    /// reads the queue looks the same.
     /// </summary>
     Dropped,
 
