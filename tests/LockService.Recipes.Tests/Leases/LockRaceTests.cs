@@ -218,6 +218,28 @@ public sealed class LockRaceTests
         });
 
     [Fact]
+    public Task Conflicting_renewals_retry_without_backing_off() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination[] instances = site.StartDistant(12, latencyMs: 0.1);
+            LockGrant held = await Instances.GrantedAsync(instances[0].Locks.AcquireAsync("report", new() { Owner = "me" }, default));
+            foreach (Coordination instance in instances)
+            {
+                await RenewAsync(instance);
+            }
+
+            TimeSpan start = site.Now;
+            LockGrant?[] renewed = await Task.WhenAll(instances.Select(RenewAsync));
+
+            // One renewal wins each round, so the last one needs twelve attempts of 1 ms in virtual time. A backoff would add at least
+            // 10 ms to each attempt after the fourth.
+            Assert.All(renewed, Assert.NotNull);
+            Assert.InRange((site.Now - start).TotalMilliseconds, 0, 25);
+
+            Task<LockGrant?> RenewAsync(Coordination instance) => instance.Locks.RenewAsync("report", held.LeaseId, null, default);
+        });
+
+    [Fact]
     public Task Grant_missed_during_a_watch_gap_is_found_although_the_first_read_fails() =>
         Scenario.PlayAsync(async site =>
         {

@@ -1,5 +1,7 @@
 using LockService.Recipes.Counters;
+using LockService.Recipes.Groups;
 using LockService.Recipes.Queues;
+using LockService.Recipes.Tests.Groups;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
@@ -30,13 +32,60 @@ public sealed class CancelledRequestTests
             Assert.Equal(2, (await queues.GetAsync("q", default))!.Ready);
         });
 
+    [Fact]
+    public Task Dequeue_cancelled_before_its_write_delivers_no_message() =>
+        Scenario.PlayAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", [new("1"u8.ToArray()), new("2"u8.ToArray()), new("3"u8.ToArray())], key: null, default);
+
+            await RunTwiceAndCancelOnceAsync(site, DequeueAsync);
+
+            Assert.Equal(1, Assert.Single(await DequeueAsync(key: null, default)).DeliveryCount);
+
+            Task<IReadOnlyList<LeasedMessage>> DequeueAsync(KeyedRequest? key, CancellationToken cancellationToken) =>
+                queues.DequeueAsync("q", max: 1, wait: TimeSpan.Zero, lease: TimeSpan.FromMinutes(1), key, cancellationToken);
+        });
+
+    [Fact]
+    public Task Assignment_request_cancelled_before_its_write_does_not_release_partitions() =>
+        Scenario.PlayAsync(async site =>
+        {
+            GroupRecipe groups = site.Start().Groups;
+            MemberLease owner = await GroupTests.JoinedAsync(groups, "owner");
+            await AssignAsync(owner);
+            await AssignAsync(await GroupTests.JoinedAsync(groups, "newcomer"));
+            OwnedPartition revoked = Assert.Single((await AssignAsync(owner)).Revoked);
+            var release = new AssignmentOptions
+            {
+                Partitions = 2,
+                Released = [revoked],
+                Key = IdempotentRequestsTests.Request("cancelled"),
+            };
+
+            await SendAndCancelAsync(site, token => groups.AssignAsync("g", owner.LeaseId, release, token));
+
+            Assert.Equal([revoked], (await AssignAsync(owner)).Revoked);
+
+            async Task<AssignmentResult.Assigned> AssignAsync(MemberLease member) =>
+                Assert.IsType<AssignmentResult.Assigned>(
+                    await groups.AssignAsync("g", member.LeaseId, new AssignmentOptions { Partitions = 2 }, default)
+                );
+        });
+
     /// <summary>Two requests fill the instance's caches, so that the third could be written without waiting for a read.</summary>
     private static async Task RunTwiceAndCancelOnceAsync(VirtualSite site, Func<KeyedRequest, CancellationToken, Task> send)
     {
         await send(IdempotentRequestsTests.Request("first"), default);
         await send(IdempotentRequestsTests.Request("second"), default);
+        await SendAndCancelAsync(site, token => send(IdempotentRequestsTests.Request("cancelled"), token));
+    }
+
+    /// <summary>Cancels a request right after it has started, and lets enough time pass for any write of it to commit.</summary>
+    private static async Task SendAndCancelAsync(VirtualSite site, Func<CancellationToken, Task> send)
+    {
         using var disconnect = new CancellationTokenSource();
-        Task cancelled = send(IdempotentRequestsTests.Request("cancelled"), disconnect.Token);
+        Task cancelled = send(disconnect.Token);
         await disconnect.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
