@@ -57,7 +57,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(
     private const int MaxIdleWriters = 10_000;
 
     /// <summary>
-    /// How often <see cref="ListSnapshotAsync"/> tries to read a page before it gives up, if documents keep being created or deleted.
+    /// How often <see cref="ListSnapshotAsync"/> takes a snapshot before it gives up, if new documents keep changing right after they
+    /// are created.
     /// </summary>
     private const int MaxListAttempts = 20;
 
@@ -287,16 +288,19 @@ internal sealed class DocumentDirectory<T, TOutcome>(
             cancellationToken
         );
 
-    /// <summary>
-    /// Reads a page of documents as a consistent snapshot. One request reads the znodes, and is repeated if the names have changed by
-    /// then.
-    /// </summary>
+    /// <summary>Reads a page of documents as a consistent snapshot.</summary>
+    /// <remarks>
+    /// One atomic read takes the snapshot, but it can only ask for names that were listed before, so it misses documents that were created
+    /// in between. Starting again until no document is missed would starve the reader while clients keep creating documents. The missed
+    /// documents are therefore read separately (<see cref="TryReadMissedAsync"/>), and the snapshot is only taken again if one of them has
+    /// changed since.
+    /// </remarks>
     /// <param name="page">The page.</param>
     /// <param name="withRemoved">
     /// Whether to include tombstones: the empty znodes that removed documents leave behind for a few minutes.
     /// </param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time, or the names kept changing.</exception>
+    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time, or new documents kept changing.</exception>
     internal Task<Page<(string Name, DocumentNode<T> Document)>> ListSnapshotAsync(
         ListPage page,
         bool withRemoved,
@@ -313,35 +317,48 @@ internal sealed class DocumentDirectory<T, TOutcome>(
                 for (int attempt = 0; attempt < MaxListAttempts; attempt++)
                 {
                     string[] expected = [.. names.Take(room)];
-                    ReadBatchResult read;
+                    ReadBatch batch = BatchOf(expected).GetData(_path);
+                    ReadBatchResult snapshot;
                     if (index is null)
                     {
-                        read = await client.ReadAsync(BatchOf(expected).GetChildren(_path), token);
-                        names = page.NamesOf(read.Children(expected.Length) ?? []);
+                        snapshot = await client.ReadAsync(batch.GetChildren(_path), token);
+                        names = page.NamesOf(snapshot.Children(expected.Length + 1) ?? []);
                     }
                     else
                     {
-                        // The names come from the index, not from the same request as the znodes, so read them again afterwards and
-                        // compare. The comparison also catches a document that was created and removed in between: a removal leaves an
-                        // empty znode (a tombstone) for minutes, so the name is still listed.
-                        read = await client.ReadAsync(BatchOf(expected), token);
+                        // The names come from the index, not from the snapshot, so read them again afterwards. They still include every
+                        // document that existed in the snapshot, because a removal leaves an empty znode (a tombstone) for minutes.
+                        snapshot = await client.ReadAsync(batch, token);
                         names = await indexes.ReadNamesAsync(client, _path, page, token);
                     }
 
-                    if (names.Take(room).SequenceEqual(expected))
+                    string[] listed = [.. names.Take(room)];
+                    bool isLast = !names.Skip(room).Any();
+                    long zxid = HighestZxid(snapshot, znodes: expected.Length + 1);
+                    if (await TryReadMissedAsync(client, [.. listed.Except(expected)], zxid, withRemoved, page, token) is { } missed)
                     {
-                        List<(string Name, DocumentNode<T> Document)> found = [.. Found(expected, read, withRemoved, page)];
-                        if (found.Count >= page.ReadAtOnce || !names.Skip(room).Any())
+                        // New names can push expected names out of the listed range. Beyond that range the snapshot may have gaps.
+                        List<(string Name, DocumentNode<T> Document)> found =
+                        [
+                            .. Found(expected, snapshot, withRemoved, page)
+                                .Concat(missed)
+                                .Where(item => isLast || ResourceName.Order.Compare(item.Name, listed[^1]) <= 0)
+                                .OrderBy(item => item.Name, ResourceName.Order),
+                        ];
+                        if (found.Count >= page.ReadAtOnce || isLast)
                         {
                             return page.Cut(found, item => item.Name);
                         }
 
-                        // Some of the names belong to removed or unreadable documents, so the page is not full yet. Read more names.
+                        // Some names belong to removed, unreadable or newer documents, so the page is not full yet. Read more names.
                         room *= 2;
                     }
                 }
 
-                throw new StoreUnavailableException($"The {kind.Name} are being created and deleted faster than they can be listed.");
+                throw new StoreUnavailableException(
+                    $"No consistent snapshot of '{kind.Name}' could be read because new entries kept changing. "
+                        + "Retry, or request a smaller page."
+                );
             },
             cancellationToken
         );
@@ -513,6 +530,60 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         ListPage? page,
         CancellationToken cancellationToken
     ) => Found(names, await client.ReadAsync(BatchOf(names), cancellationToken), withRemoved: false, page);
+
+    /// <summary>Reads documents that a snapshot did not ask for, and returns them as they were at the time of the snapshot.</summary>
+    /// <remarks>
+    /// <paramref name="snapshotZxid"/> is the highest zxid in the snapshot. The snapshot includes the parent znode, whose stat records the
+    /// last creation of a child, so a znode with a higher creation zxid was created after the snapshot and is left out. A znode that was
+    /// last modified at or before that zxid still has the data that it had in the snapshot. For any other znode, that data is unknown.
+    /// </remarks>
+    /// <returns>The documents that belong to the snapshot; null if one of them may have changed since.</returns>
+    private async Task<List<(string Name, DocumentNode<T> Document)>?> TryReadMissedAsync(
+        ZooKeeperClient client,
+        string[] names,
+        long snapshotZxid,
+        bool withRemoved,
+        ListPage page,
+        CancellationToken cancellationToken
+    )
+    {
+        if (names.Length == 0)
+        {
+            return [];
+        }
+
+        ReadBatchResult read = await client.ReadAsync(BatchOf(names), cancellationToken);
+        var newer = new HashSet<string>();
+        foreach ((int index, string name) in names.Index())
+        {
+            if (read.Error(index) != ErrorCode.Ok)
+            {
+                return null;
+            }
+
+            Stat stat = read.Data(index)!.Stat;
+            if (stat.CreatedZxid > snapshotZxid)
+            {
+                newer.Add(name);
+            }
+            else if (stat.ModifiedZxid > snapshotZxid)
+            {
+                return null;
+            }
+        }
+
+        return [.. Found(names, read, withRemoved, page).Where(item => !newer.Contains(item.Name))];
+    }
+
+    /// <summary>The zxid of the latest write that is visible in the first <paramref name="znodes"/> results of a read.</summary>
+    private static long HighestZxid(ReadBatchResult read, int znodes) =>
+        Enumerable
+            .Range(0, znodes)
+            .Where(index => read.Error(index) == ErrorCode.Ok)
+            .Select(index => read.Data(index)!.Stat)
+            .Select(stat => Math.Max(stat.ModifiedZxid, stat.ChildrenZxid))
+            .DefaultIfEmpty()
+            .Max();
 
     private ReadBatch BatchOf(string[] names) => names.Aggregate(new ReadBatch(), (batch, name) => batch.GetData(PathOf(name)));
 

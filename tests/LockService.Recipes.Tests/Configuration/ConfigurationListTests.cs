@@ -1,0 +1,89 @@
+using LockService.Recipes.Configuration;
+using LockService.Recipes.Configuration.Storage;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Configuration;
+
+/// <summary>Lists keys from an instance that is so far from ZooKeeper that several keys are created during each of its reads.</summary>
+public sealed class ConfigurationListTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task List_returns_consistent_snapshots_while_keys_are_created_continuously(bool indexed) =>
+        Scenario.PlayAsync(async site =>
+        {
+            ConfigurationRecipe writer = site.StartDistant(1, latencyMs: 0.1)[0].Configuration;
+            ConfigurationRecipe reader = StartReader(site, indexed);
+            await PutAsync(writer, "count");
+            bool listing = true;
+            Task writing = WriteAsync();
+
+            try
+            {
+                for (int i = 0; i < 10; i++)
+                {
+                    Page<ConfigValue> page = await reader.ListAsync("", "", 1_000, withBodies: false, default);
+
+                    long rounds = page.Items[0].State.Version - 1;
+                    Assert.InRange(page.Items.Count - 1, rounds, rounds + 1);
+                    Assert.Null(page.Next);
+                }
+            }
+            finally
+            {
+                listing = false;
+                await writing;
+            }
+
+            async Task WriteAsync()
+            {
+                for (int i = 0; listing; i++)
+                {
+                    await PutAsync(writer, $"new-{i:D4}");
+                    await PutAsync(writer, "count");
+                }
+            }
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task List_does_not_mix_a_snapshot_with_a_later_version_of_a_new_key(bool indexed) =>
+        Scenario.PlayAsync(async site =>
+        {
+            ConfigurationRecipe writer = site.StartDistant(1, latencyMs: 0.1)[0].Configuration;
+            ConfigurationRecipe reader = StartReader(site, indexed);
+            await PutAsync(writer, "count");
+
+            // The writes start at a different point of the list request each time.
+            for (int i = 0; i < 40; i++)
+            {
+                string key = $"new-{i:D4}";
+                Task<Page<ConfigValue>> listing = reader.ListAsync("", "", 1_000, withBodies: false, default);
+                await Task.Delay(TimeSpan.FromMilliseconds(i / 2), site.Clock);
+                await PutAsync(writer, key);
+                for (int write = 0; write < 10; write++)
+                {
+                    await PutAsync(writer, "count");
+                    await PutAsync(writer, key);
+                }
+
+                Page<ConfigValue> page = await listing;
+
+                long counted = page.Items[0].State.Version - 1;
+                Assert.InRange(page.Items.Skip(1).Sum(item => item.State.Version - 1), counted - 1, counted);
+            }
+        });
+
+    private static ConfigurationRecipe StartReader(VirtualSite site, bool indexed)
+    {
+        var network = site.NewNetwork();
+        network.Latency = TimeSpan.FromMilliseconds(1);
+        return site.Start(options => indexed ? options with { MaxSmallDirectory = 0 } : options, network).Configuration;
+    }
+
+    private static Task PutAsync(ConfigurationRecipe config, string key) =>
+        config.PutAsync(key, new NewConfig("0"u8.ToArray(), "text/plain", "me", null), StateCondition.None, null);
+}
