@@ -84,6 +84,6 @@ public sealed class ConfigurationListTests
         return site.Start(options => indexed ? options with { MaxSmallDirectory = 0 } : options, network).Configuration;
     }
 
-    private static Task PutAsync(ConfigurationRecipe config, string key) =>
+    private static Task<ConfigState?> PutAsync(ConfigurationRecipe config, string key) =>
         config.PutAsync(key, new NewConfig("0"u8.ToArray(), "text/plain", "me", null), StateCondition.None, null);
 }
