@@ -92,8 +92,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
             {
                 // This read is not linearizable, so its result counts as cached state.
                 known = await ReadAsync(Freshness.Session, deadline);
+            }
 
-                // A turn is only one write, so include the changes that arrived while this writer waited for it.
+            if (known is not null)
+            {
+                // Include the changes that arrived during a failed attempt or the wait for a turn, which would otherwise need a write of
+                // their own. Without cached state the batch must not grow: the read below may rely on the failed write for its freshness.
                 ExtendBatch();
                 if (!CurrentBatch.KeepPending(clock))
                 {
