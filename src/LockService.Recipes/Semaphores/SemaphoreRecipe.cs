@@ -262,22 +262,20 @@ internal sealed class SemaphoreRecipe(
         }
 
         DocumentParticipant<LeaseDocument?, bool> document = leaseStore.Of(resource.Kind).Queues.Enlist(resource.Name);
-        LeaseDocument before = LeaseDocument.Empty;
-        RemoveResult result = RemoveResult.NotFound;
-        CommitResult? written = await transactions.RunAsync(
+        ((RemoveResult result, LeaseDocument before), CommitResult? written) = await transactions.RunAsync(
             [document],
             () =>
             {
-                before = document.Current.Content ?? LeaseDocument.Empty;
-                result = DecideRemoval(before, condition, isForced: force is not null);
-                return document
-                    .Apply(_ => new(result == RemoveResult.Removed, ForceRelease.EndHolders(before.SetLimit(null)), true))
-                    .IsEffective;
+                LeaseDocument seen = document.Current.Content ?? LeaseDocument.Empty;
+                RemoveResult decided = DecideRemoval(seen, condition, isForced: force is not null);
+                bool isRemoved = decided == RemoveResult.Removed;
+                document.Apply(_ => new(isRemoved, ForceRelease.EndHolders(seen.SetLimit(null)), true));
+                return (isRemoved, (Result: decided, Before: seen));
             },
-            write =>
+            (write, decision) =>
             {
                 record?.AddTo(write, "true"u8);
-                if (record is not null && before.Holders.Length > ForceRelease.MaxAtOnce)
+                if (record is not null && decision.Before.Holders.Length > ForceRelease.MaxAtOnce)
                 {
                     // There are too many leases to end in one transaction. Only the last transaction may create the idempotency record, or
                     // a retry would report success while leases remain. This first one must still fail if an earlier attempt has already

@@ -56,7 +56,12 @@ internal sealed class DocumentChange<T, TOutcome>(
     /// <summary>Completes the request with its latest decision.</summary>
     /// <param name="written">The commit that included the change; null if nothing was written.</param>
     internal void Complete(CommitResult? written) =>
-        TrySetResult(new DocumentResult<TOutcome>(IsEffective, _applied.Outcome, written?.Zxid ?? 0, written?.CommittedAtMs ?? 0));
+        TrySetResult(
+            new DocumentResult<TOutcome>(IsEffective, _applied.Outcome, written?.Zxid ?? 0, written?.CommittedAtMs ?? 0)
+            {
+                Details = _applied.Details,
+            }
+        );
 
     internal override void CompleteForReplay() => Complete(null);
 
@@ -103,6 +108,12 @@ internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Conten
     /// deadline.
     /// </summary>
     internal Action<AtomicWrite>? ExtraOperations { get; init; }
+
+    /// <summary>
+    /// A further result for the caller; null for none. The outcome has one type for each kind of document, because idempotency records
+    /// store it. The details are not stored, so each change can choose their type.
+    /// </summary>
+    internal object? Details { get; init; }
 }
 
 /// <summary>The result of a change to a document.</summary>
@@ -110,4 +121,10 @@ internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Conten
 /// <param name="Outcome">The outcome from the change's decision.</param>
 /// <param name="Zxid">The zxid of the write that included the change.</param>
 /// <param name="WrittenAtMs">The commit time in Unix milliseconds, on the wall clock of ZooKeeper's leader. Informational only.</param>
-internal readonly record struct DocumentResult<TOutcome>(bool IsEffective, TOutcome Outcome, long Zxid, long WrittenAtMs);
+internal readonly record struct DocumentResult<TOutcome>(bool IsEffective, TOutcome Outcome, long Zxid, long WrittenAtMs)
+{
+    /// <summary>
+    /// The <see cref="Decision{T, TOutcome}.Details"/> of the last decision; null in a result built from an idempotency record.
+    /// </summary>
+    internal object? Details { get; init; }
+}

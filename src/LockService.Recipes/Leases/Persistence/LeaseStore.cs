@@ -72,7 +72,7 @@ internal sealed class LeaseStore
     /// <returns>The last decision, which is the one that was committed.</returns>
     /// <exception cref="StoreUnavailableException">The change was not applied.</exception>
     /// <exception cref="OutcomeUnknownException">The change may have been applied.</exception>
-    internal async Task<(TOutcome Outcome, QueueChange Change)> ChangeAsync<TOutcome>(
+    internal async Task<LeaseDecision<TOutcome>> ChangeAsync<TOutcome>(
         IReadOnlyList<LeaseResource> resources,
         Func<LeaseDocument[], (TOutcome Outcome, LeaseDocument[] Next)> decide,
         Deadline deadline,
@@ -80,67 +80,23 @@ internal sealed class LeaseStore
         bool mayBeDelayed = false
     )
     {
-        // The engine's outcome type is fixed for each kind of document, because idempotency records store it. So keep the decision here.
-        (TOutcome Outcome, QueueChange Change) last = default;
-        await WriteAsync(resources, Decide, deadline, record, mayBeDelayed);
-        return last;
-
-        LeaseDocument[] Decide(LeaseDocument[] before)
+        if (resources.Count > 1)
         {
+            return await ChangeSeveralAsync(resources, decide, deadline, record);
+        }
+
+        LeaseResource resource = resources[0];
+        var change = new DocumentChange<LeaseDocument?, bool>(Decide, endsWrite: false, deadline, record) { MayBeDelayed = mayBeDelayed };
+        DocumentResult<bool> written = await Of(resource.Kind).Queues.ChangeAsync(resource.Name, change, CancellationToken.None);
+        return (LeaseDecision<TOutcome>)written.Details!;
+
+        Decision<LeaseDocument?, bool> Decide(DocumentNode<LeaseDocument?> current)
+        {
+            LeaseDocument[] before = [current.Content ?? LeaseDocument.Empty];
             (TOutcome outcome, LeaseDocument[] after) = decide(before);
-            last = (outcome, new QueueChange(before, after));
-            return after;
+            var decision = new LeaseDecision<TOutcome>(outcome, new QueueChange(before, after));
+            return Replace(current, after[0], record) with { Details = decision };
         }
-    }
-
-    private Task WriteAsync(
-        IReadOnlyList<LeaseResource> resources,
-        Func<LeaseDocument[], LeaseDocument[]> decide,
-        Deadline deadline,
-        IdempotencyRecord? record,
-        bool mayBeDelayed
-    )
-    {
-        if (resources.Count == 1)
-        {
-            var change = new DocumentChange<LeaseDocument?, bool>(
-                current => Applied(current, decide([current.Content ?? LeaseDocument.Empty])[0]),
-                endsWrite: false,
-                deadline,
-                record
-            )
-            {
-                MayBeDelayed = mayBeDelayed,
-            };
-            return Of(resources[0].Kind).Queues.ChangeAsync(resources[0].Name, change, CancellationToken.None);
-        }
-
-        DocumentParticipant<LeaseDocument?, bool>[] parts =
-        [
-            .. resources.Select(resource => Of(resource.Kind).Queues.Enlist(resource.Name)),
-        ];
-        return _transactions.RunAsync(
-            parts,
-            () =>
-            {
-                LeaseDocument[] next = decide([.. parts.Select(part => part.Current.Content ?? LeaseDocument.Empty)]);
-                bool isChanged = false;
-                for (int i = 0; i < parts.Length; i++)
-                {
-                    isChanged |= parts[i].Apply(current => Applied(current, next[i])).IsEffective;
-                }
-
-                return isChanged;
-            },
-            write => record?.AddTo(write, "true"u8),
-            deadline
-        );
-
-        // Saving removals is not an effect of the request, so it must not create the request's idempotency record.
-        Decision<LeaseDocument?, bool> Applied(DocumentNode<LeaseDocument?> current, LeaseDocument next) =>
-            next.HasUnsavedRemovals && record is null
-                ? new(true, next.Advance(), true)
-                : new(!ReferenceEquals(next, current.Content ?? LeaseDocument.Empty), next, true);
     }
 
     /// <summary>Changes the queue of one resource.</summary>
@@ -163,20 +119,62 @@ internal sealed class LeaseStore
         CancellationToken cancellationToken = default
     )
     {
-        LeaseDocument before = LeaseDocument.Empty;
-        LeaseDocument? after = null;
         var change = new DocumentChange<LeaseDocument?, bool>(Decide, endsWrite, deadline, record);
         DocumentResult<bool> written = await Of(resource.Kind).Queues.ChangeAsync(resource.Name, change, cancellationToken);
-        return (before, after, written.Zxid);
+        var decided = (QueueChange)written.Details!;
+        return (decided.Before[0], written.IsEffective ? decided.After[0] : null, written.Zxid);
 
         Decision<LeaseDocument?, bool> Decide(DocumentNode<LeaseDocument?> current)
         {
-            before = current.Content ?? LeaseDocument.Empty;
-            after = decide(before);
-            return after is null ? new(false, current.Content, false) : new(true, after, true);
+            LeaseDocument before = current.Content ?? LeaseDocument.Empty;
+            LeaseDocument? after = decide(before);
+            Decision<LeaseDocument?, bool> decision = after is null ? new(false, current.Content, false) : new(true, after, true);
+            return decision with { Details = new QueueChange([before], [after ?? before]) };
         }
     }
+
+    private async Task<LeaseDecision<TOutcome>> ChangeSeveralAsync<TOutcome>(
+        IReadOnlyList<LeaseResource> resources,
+        Func<LeaseDocument[], (TOutcome Outcome, LeaseDocument[] Next)> decide,
+        Deadline deadline,
+        IdempotencyRecord? record
+    )
+    {
+        DocumentParticipant<LeaseDocument?, bool>[] parts =
+        [
+            .. resources.Select(resource => Of(resource.Kind).Queues.Enlist(resource.Name)),
+        ];
+        return (await _transactions.RunAsync(parts, Decide, (write, _) => record?.AddTo(write, "true"u8), deadline)).Outcome;
+
+        (bool Commits, LeaseDecision<TOutcome> Decision) Decide()
+        {
+            LeaseDocument[] before = [.. parts.Select(part => part.Current.Content ?? LeaseDocument.Empty)];
+            (TOutcome outcome, LeaseDocument[] after) = decide(before);
+            bool isChanged = false;
+            for (int i = 0; i < parts.Length; i++)
+            {
+                isChanged |= parts[i].Apply(current => Replace(current, after[i], record)).IsEffective;
+            }
+
+            return (isChanged, new LeaseDecision<TOutcome>(outcome, new QueueChange(before, after)));
+        }
+    }
+
+    private static Decision<LeaseDocument?, bool> Replace(
+        DocumentNode<LeaseDocument?> current,
+        LeaseDocument next,
+        IdempotencyRecord? record
+    )
+    {
+        // Saving removals is not an effect of the request, so it must not create the request's idempotency record.
+        return next.HasUnsavedRemovals && record is null
+            ? new(true, next.Advance(), true)
+            : new(!ReferenceEquals(next, current.Content ?? LeaseDocument.Empty), next, true);
+    }
 }
+
+/// <summary>The outcome that a decision returned to its caller, and the decision's change to the queues.</summary>
+internal sealed record LeaseDecision<TOutcome>(TOutcome Outcome, QueueChange Change);
 
 /// <summary>A committed decision about the queues of one or several resources.</summary>
 /// <param name="Before">The queues that the decision saw.</param>

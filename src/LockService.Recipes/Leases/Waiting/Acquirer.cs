@@ -69,13 +69,15 @@ internal sealed class Acquirer(
         acquisition.WatchLiveness();
         try
         {
-            WaiterResponse response;
-            do
+            while (true)
             {
-                response = Apply(acquisition, await TryExecuteAsync(acquisition, cancellationToken));
-            } while (response == WaiterResponse.None);
-
-            return await RespondAsync(acquisition, response, cancellationToken);
+                StepResult step = await TryExecuteAsync(acquisition, cancellationToken);
+                WaiterResponse response = Apply(acquisition, step.Event);
+                if (response != WaiterResponse.None)
+                {
+                    return await RespondAsync(acquisition, response, step.Grant, cancellationToken);
+                }
+            }
         }
         finally
         {
@@ -99,7 +101,8 @@ internal sealed class Acquirer(
     {
         while (acquisition.State != WaiterState.Done)
         {
-            WaiterResponse response = Apply(acquisition, await ExecuteAsync(acquisition, CancellationToken.None));
+            StepResult step = await ExecuteAsync(acquisition, CancellationToken.None);
+            WaiterResponse response = Apply(acquisition, step.Event);
             Invariant.Check(response == WaiterResponse.None, "A request has only one response.");
         }
 
@@ -140,7 +143,7 @@ internal sealed class Acquirer(
     }
 
     /// <summary>Executes the current state, and turns an exception into an event so that every path reaches the cleanup.</summary>
-    private async Task<WaiterEvent> TryExecuteAsync(Acquisition acquisition, CancellationToken cancellationToken)
+    private async Task<StepResult> TryExecuteAsync(Acquisition acquisition, CancellationToken cancellationToken)
     {
         try
         {
@@ -149,31 +152,38 @@ internal sealed class Acquirer(
         catch (Exception e)
         {
             acquisition.Failure = ExceptionDispatchInfo.Capture(e);
-            return cancellationToken.IsCancellationRequested ? WaiterEvent.Disconnected : WaiterEvent.Failed;
+            return new(cancellationToken.IsCancellationRequested ? WaiterEvent.Disconnected : WaiterEvent.Failed);
         }
     }
 
-    private Task<WaiterEvent> ExecuteAsync(Acquisition acquisition, CancellationToken cancellationToken) =>
+    private async Task<StepResult> ExecuteAsync(Acquisition acquisition, CancellationToken cancellationToken) =>
         acquisition.State switch
         {
-            WaiterState.Joining => writes.JoinAsync(acquisition, cancellationToken),
-            WaiterState.Queued => waits.WaitInQueueAsync(acquisition, cancellationToken),
-            WaiterState.Claiming => writes.ClaimAsync(acquisition),
-            WaiterState.Withdrawing => writes.WithdrawAsync(acquisition),
-            WaiterState.Suspending => writes.SuspendAsync(acquisition),
-            WaiterState.Delivering => delivery.DeliverAsync(acquisition, cancellationToken),
-            WaiterState.Pausing => writes.PauseAsync(acquisition),
-            WaiterState.AwaitingRetry => waits.WaitForRetryAsync(acquisition),
-            WaiterState.Parking or WaiterState.Leaving or WaiterState.GivingBack => writes.LeaveAsync(acquisition, acquisition.State),
+            WaiterState.Joining => new(await writes.JoinAsync(acquisition, cancellationToken)),
+            WaiterState.Queued => new(await waits.WaitInQueueAsync(acquisition, cancellationToken)),
+            WaiterState.Claiming => new(await writes.ClaimAsync(acquisition)),
+            WaiterState.Withdrawing => new(await writes.WithdrawAsync(acquisition)),
+            WaiterState.Suspending => new(await writes.SuspendAsync(acquisition)),
+            WaiterState.Delivering => new(WaiterEvent.Completed, await delivery.DeliverAsync(acquisition, cancellationToken)),
+            WaiterState.Pausing => new(await writes.PauseAsync(acquisition)),
+            WaiterState.AwaitingRetry => new(await waits.WaitForRetryAsync(acquisition)),
+            WaiterState.Parking or WaiterState.Leaving or WaiterState.GivingBack => new(
+                await writes.LeaveAsync(acquisition, acquisition.State)
+            ),
             _ => throw new UnreachableException($"The state {acquisition.State} has no operation."),
         };
 
-    private async Task<AcquireResult> RespondAsync(Acquisition acquisition, WaiterResponse response, CancellationToken cancellationToken)
+    private async Task<AcquireResult> RespondAsync(
+        Acquisition acquisition,
+        WaiterResponse response,
+        LockGrant? grant,
+        CancellationToken cancellationToken
+    )
     {
         switch (response)
         {
             case WaiterResponse.Granted:
-                return new AcquireResult.Granted(acquisition.Grant!);
+                return new AcquireResult.Granted(grant!);
             case WaiterResponse.ConversionConflict:
                 return new AcquireResult.ConversionConflict();
             case WaiterResponse.Rejected:
@@ -198,6 +208,9 @@ internal sealed class Acquirer(
                 throw new UnreachableException();
         }
     }
+
+    /// <summary>The result of a state's operation. Only <see cref="WaiterState.Delivering"/> returns a grant.</summary>
+    private readonly record struct StepResult(WaiterEvent Event, LockGrant? Grant = null);
 }
 
 /// <summary>

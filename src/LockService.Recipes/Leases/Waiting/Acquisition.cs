@@ -32,8 +32,6 @@ internal sealed class Acquisition(LeaseRequest request, long arrivedAt)
 
     internal ExceptionDispatchInfo? Failure { get; set; }
 
-    internal LockGrant? Grant { get; set; }
-
     /// <summary>The znodes of the holders that the last decision saw.</summary>
     internal IEnumerable<string> Blockers => Request.Resources.Zip(Seen).SelectMany(pair => pair.First.HolderPaths(pair.Second));
 

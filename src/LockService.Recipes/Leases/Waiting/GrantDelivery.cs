@@ -16,7 +16,7 @@ internal sealed class GrantDelivery(Renewer renewer, LeaseObserver observer, Com
     /// Builds the grant. If the lease may have been granted more than 1 s or a quarter of its TTL ago, it is renewed first, so that the
     /// client has time to use it.
     /// </summary>
-    internal async Task<WaiterEvent> DeliverAsync(Acquisition acquisition, CancellationToken cancellationToken)
+    internal async Task<LockGrant> DeliverAsync(Acquisition acquisition, CancellationToken cancellationToken)
     {
         LeaseRequest request = acquisition.Request;
         Invariant.Check(acquisition.Waiter.Lease is not null, "Only the event Granted leads to this state.");
@@ -32,16 +32,12 @@ internal sealed class GrantDelivery(Renewer renewer, LeaseObserver observer, Com
         if (age > s_maxGrantAge || age > ttl / 4)
         {
             var terms = new RenewTerms(ttl, MayShorten: false, clock.GetElapsedTime(acquisition.ArrivedAt));
-            acquisition.Grant = await renewer.RenewAsync(request.Lease, terms, record: null, pipelines.NewDeadline(), cancellationToken)
+            return await renewer.RenewAsync(request.Lease, terms, record: null, pipelines.NewDeadline(), cancellationToken)
                 ?? throw new StoreUnavailableException("The lease expired or was force-released before it could be returned.");
         }
-        else
-        {
-            TimeSpan waited = clock.GetElapsedTime(acquisition.ArrivedAt, lease.SentAt);
-            acquisition.Grant = request.Lease.ToGrant(record, lease.Held.Token, ttl, waited, clock.GetUtcNow() + ttl - age);
-        }
 
-        return WaiterEvent.Completed;
+        TimeSpan waited = clock.GetElapsedTime(acquisition.ArrivedAt, lease.SentAt);
+        return request.Lease.ToGrant(record, lease.Held.Token, ttl, waited, clock.GetUtcNow() + ttl - age);
     }
 
     /// <summary>Responds to a conversion that another request has already made: renews the lease and returns its current token.</summary>
