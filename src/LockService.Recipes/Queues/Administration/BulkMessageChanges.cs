@@ -154,7 +154,7 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
         }
 
         byte[] outcome = QueueOutcome.Of([string.Create(CultureInfo.InvariantCulture, $"{count}")]);
-        CommitResult result = await deliveries.CommitAsync(
+        (CommitResult result, _) = await deliveries.CommitAsync(
             tree,
             last,
             write => record?.AddTo(write, outcome),

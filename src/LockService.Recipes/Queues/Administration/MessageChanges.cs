@@ -35,7 +35,7 @@ internal sealed class MessageChanges(
     {
         // A new priority needs a new message number, and assigning a number writes the queue's tail znode.
         return priority is null
-            ? transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken)
+            ? transactions.ChangeMessagesAsync(queue, _ => PlanAsync(), deadline, cancellationToken)
             : transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<(MessageChange, string)>> PlanAsync()
@@ -79,7 +79,7 @@ internal sealed class MessageChanges(
         CancellationToken cancellationToken
     )
     {
-        return transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeMessagesAsync(queue, _ => PlanAsync(), deadline, cancellationToken);
 
         async Task<QueuePlan<MessageChange>> PlanAsync()
         {
@@ -163,12 +163,12 @@ internal sealed class MessageChanges(
         string firstId = delivery.FirstId ?? DeliveryId.MessageId(tree.Incarnation, message.Name);
         string forwardingPath = Deduplication.PathOfMoved(tree, firstId);
         DeliveryTransition[] transitions = [new(message, null), new(name, null, delivery with { FirstId = firstId })];
-        VersionedTail after = null!;
+        var after = VersionedTail.AfterWrite(tree, tail, tail.Record with { Next = next });
         return new(
             (MessageChange.Done, id),
             write =>
             {
-                after = writer.AddTail(write, tree, tail, tail.Record with { Next = next });
+                writer.AddTail(write, tail, after);
                 writer.AddCreation(write, tree.Message(name), body[0]?.Data ?? default);
                 deliveries.AddTo(write, tree, transitions);
                 if (delivery.FirstId is null)

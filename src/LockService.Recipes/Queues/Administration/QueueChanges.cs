@@ -32,12 +32,12 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
             }
 
             QueueTree tree = before?.Tree ?? QueueTree.New(store.Root, queue.Cache.Name);
-            VersionedTail after = null!;
+            var after = VersionedTail.AfterWrite(tree, before, (before?.Record ?? new TailRecord()) with { Settings = settings });
             return new(
                 true,
                 write =>
                 {
-                    after = writer.AddTail(write, tree, before, (before?.Record ?? new TailRecord()) with { Settings = settings });
+                    writer.AddTail(write, before, after);
                     record?.AddTo(write, QueueOutcome.Of([]));
                 },
                 _ => queue.Cache.Update(after)
@@ -84,7 +84,7 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
 
                     record?.AddTo(write, QueueOutcome.Of([]));
                 },
-                _ => queue.Cache.Update(new VersionedTail(before.Tree, before.Version + 1, after))
+                _ => queue.Cache.Update(VersionedTail.AfterWrite(before.Tree, before, after))
             );
         }
     }

@@ -55,10 +55,10 @@ internal sealed class DeliveryWriter(
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
         CancellationToken cancellationToken
-    ) => (await CommitAsync(tree, transitions, null, null, store.NewDeadline(), cancellationToken)).Committed;
+    ) => (await CommitAsync(tree, transitions, null, null, store.NewDeadline(), cancellationToken)).Result.Committed;
 
     /// <inheritdoc cref="TransitionWriter.CommitAsync"/>
-    internal async Task<CommitResult> CommitAsync(
+    internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
         Action<AtomicWrite>? addParts,
@@ -68,7 +68,7 @@ internal sealed class DeliveryWriter(
         int? pauseVersion = null
     )
     {
-        CommitResult result = await writer.CommitAsync(
+        (CommitResult result, AtomicWrite sent) = await writer.CommitAsync(
             tree,
             transitions,
             addParts,
@@ -82,7 +82,7 @@ internal sealed class DeliveryWriter(
             StartTimers(tree, transitions);
         }
 
-        return result;
+        return (result, sent);
 
         void OnLateCommit(CommitResult late)
         {

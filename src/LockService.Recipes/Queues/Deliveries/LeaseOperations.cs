@@ -40,13 +40,10 @@ internal sealed class LeaseOperations(
     )
     {
         DeliveryId[] wanted = Parse(leaseIds);
-        bool isFirstAttempt = true;
-        return transactions.ChangeMessagesAsync(queue, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeMessagesAsync(queue, isFirstAttempt => PlanAsync(useCache: isFirstAttempt), deadline, cancellationToken);
 
-        async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync()
+        async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync(bool useCache)
         {
-            bool useCache = isFirstAttempt;
-            isFirstAttempt = false;
             if (await FindAsync(queue.Cache, wanted, useCache, deadline) is not { } tail)
             {
                 return new(leaseIds);

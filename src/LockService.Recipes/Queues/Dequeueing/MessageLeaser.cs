@@ -39,16 +39,15 @@ internal sealed class MessageLeaser(DeliveryWriter deliveries, QueueStore store,
         using Activity? activity = Tracing.StartShared("lease", requests.Select(request => request.Caller).Distinct());
         // Bodies are immutable, so they can be read while the leases are being committed.
         Task<Contents> reading = ReadAsync(tree, taken);
-        AtomicWrite sent = null!;
+        AtomicWrite sent;
         CommitResult result;
         try
         {
-            result = await deliveries.CommitAsync(
+            (result, sent) = await deliveries.CommitAsync(
                 tree,
                 [.. taken.Select(message => new DeliveryTransition(message.Ready, message.Record))],
                 write =>
                 {
-                    sent = write;
                     AddRecords(write, taken);
                     addOrderChecks?.Invoke(write);
                     turn.AddEndTo(write);

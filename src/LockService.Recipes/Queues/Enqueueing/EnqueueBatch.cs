@@ -99,7 +99,8 @@ internal sealed class EnqueueBatch(
             record.Enqueued - before.Enqueued == _messages.Count,
             "Numbers have no gaps; QueueCapacity counts messages by them."
         );
-        NewTail = writer.AddTail(write, Tree, tail, record);
+        NewTail = VersionedTail.AfterWrite(Tree, tail, record);
+        writer.AddTail(write, tail, NewTail);
         if (mayOvertake)
         {
             write.Touch(Tree.PriorityVersion);

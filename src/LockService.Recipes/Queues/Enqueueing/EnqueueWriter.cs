@@ -60,20 +60,18 @@ internal sealed class EnqueueWriter(
 
     /// <summary>Commits an attempt, in a write that also ends this instance's turn if it has one.</summary>
     /// <returns>The result, and the write that it refers to.</returns>
-    internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
+    internal Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
         EnqueueBatch batch,
         Turn turn,
         Action<CommitResult> onLateCommit,
         Deadline deadline
     )
     {
-        AtomicWrite write = null!;
-        CommitResult result = await writer.CommitAsync(Build, deadline, CancellationToken.None);
-        return (result, write);
+        return writer.CommitAsync(Build, deadline, CancellationToken.None);
 
         AtomicWrite Build()
         {
-            write = new AtomicWrite(batch.Tree.Pointer, batch.Account) { OnLateCommit = onLateCommit, Reread = [batch.Tree.Tail] };
+            var write = new AtomicWrite(batch.Tree.Pointer, batch.Account) { OnLateCommit = onLateCommit, Reread = [batch.Tree.Tail] };
             batch.AddTo(write, writer);
             turn.AddEndTo(write);
             return write;

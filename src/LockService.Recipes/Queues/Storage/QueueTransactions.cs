@@ -26,13 +26,20 @@ internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter wr
         Deadline deadline,
         CancellationToken cancellationToken
     ) =>
-        RunAsync(new Participant<T>(queue.Cache.Pointer, writer, plan, queue.Enqueues.RequestExclusiveAccess), deadline, cancellationToken);
+        RunAsync(
+            new Participant<T>(queue.Cache.Pointer, writer, _ => plan(), queue.Enqueues.RequestExclusiveAccess),
+            deadline,
+            cancellationToken
+        );
 
-    /// <summary>Runs a change to existing messages. It runs concurrently with enqueues.</summary>
+    /// <summary>
+    /// Runs a change to existing messages. It runs concurrently with enqueues. The argument of <paramref name="plan"/> is true in the first
+    /// attempt, and false after a conflict, which suggests that cached state is stale.
+    /// </summary>
     /// <returns>The result of the last plan.</returns>
     internal Task<T> ChangeMessagesAsync<T>(
         LocalQueue queue,
-        Func<Task<QueuePlan<T>>> plan,
+        Func<bool, Task<QueuePlan<T>>> plan,
         Deadline deadline,
         CancellationToken cancellationToken
     ) => RunAsync(new Participant<T>($"{queue.Cache.Pointer}/leases", writer, plan, requestAccess: null), deadline, cancellationToken);
@@ -47,11 +54,12 @@ internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter wr
     private sealed class Participant<T>(
         string resource,
         QueueWriter writer,
-        Func<Task<QueuePlan<T>>> plan,
+        Func<bool, Task<QueuePlan<T>>> plan,
         Func<ExclusiveAccess>? requestAccess
     ) : TransactionParticipant(resource)
     {
         private AtomicWrite? _write;
+        private bool _isFirstAttempt = true;
 
         internal QueuePlan<T> Plan { get; private set; }
 
@@ -59,7 +67,11 @@ internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter wr
 
         internal override ExclusiveAccess? RequestExclusiveAccess() => requestAccess?.Invoke();
 
-        internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) => Plan = await plan();
+        internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
+        {
+            Plan = await plan(_isFirstAttempt);
+            _isFirstAttempt = false;
+        }
 
         internal override void AddTo(AtomicWrite write)
         {

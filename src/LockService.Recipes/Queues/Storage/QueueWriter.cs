@@ -32,9 +32,13 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
     internal int SafeBytes => pipelines.SafeBytes;
 
     /// <summary>Commits a write, rebuilding it whenever a directory turns out to be missing or to exist already.</summary>
-    /// <returns>The commit, or a conflict that the caller must handle.</returns>
+    /// <returns>The commit, or a conflict that the caller must handle, and the write that it refers to.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper rejected the write with a permanent error.</exception>
-    internal async Task<CommitResult> CommitAsync(Func<AtomicWrite> build, Deadline deadline, CancellationToken cancellationToken)
+    internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
+        Func<AtomicWrite> build,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
     {
         while (true)
         {
@@ -47,13 +51,13 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
 
             if (result.Committed || result.Part is not null)
             {
-                return result;
+                return (result, write);
             }
 
             if (!await TryCorrectDirectoriesAsync(write, result, deadline))
             {
                 return result.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists
-                    ? result
+                    ? (result, write)
                     : throw new StoreUnavailableException($"ZooKeeper rejected a write to the queue: {result.Error}.");
             }
         }
@@ -86,27 +90,25 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
     }
 
     /// <summary>Adds a write of the tail with a version check, or the creation of the queue if it has no tail.</summary>
-    /// <returns>The tail as it will be after the write.</returns>
-    internal VersionedTail AddTail(AtomicWrite write, QueueTree tree, VersionedTail? before, TailRecord after)
+    internal void AddTail(AtomicWrite write, VersionedTail? before, VersionedTail after)
     {
+        QueueTree tree = after.Tree;
         if (before is not null)
         {
             // Report the tail's size as unchanged, so that the quotas never count this update as growth. That is safe because the tail has
             // a fixed set of fields and cannot grow by much.
-            byte[] data = after.ToBytes();
+            byte[] data = after.Record.ToBytes();
             write.SetData(tree.Tail, data, before.Version, previousBytes: data.Length);
-            return new VersionedTail(tree, before.Version + 1, after);
+            return;
         }
 
         AddCreation(write, tree.Pointer, System.Text.Encoding.ASCII.GetBytes(tree.Incarnation));
         AddCreation(write, tree.Backlog, System.Text.Encoding.UTF8.GetBytes(tree.Name));
-        write.Create(tree.Tail, after.ToBytes(), CreateMode.Persistent);
+        write.Create(tree.Tail, after.Record.ToBytes(), CreateMode.Persistent);
         foreach (string path in (string[])[tree.Returns, tree.Keys, .. Enum.GetValues<QueueFolder>().Select(tree.Folder)])
         {
             write.Create(path, default, CreateMode.Persistent);
         }
-
-        return new VersionedTail(tree, 0, after);
     }
 
     /// <summary>

@@ -53,6 +53,12 @@ internal sealed record VersionedTail(QueueTree Tree, int Version, TailRecord Rec
 {
     /// <inheritdoc cref="TailRecord.Parse" path="/exception"/>
     internal static VersionedTail From(QueueTree tree, NodeData node) => new(tree, node.Stat.Version, TailRecord.Parse(node.Data));
+
+    /// <summary>
+    /// The tail as it will be after a write of <paramref name="record"/>. A null <paramref name="before"/> creates the queue.
+    /// </summary>
+    internal static VersionedTail AfterWrite(QueueTree tree, VersionedTail? before, TailRecord record) =>
+        new(tree, before is null ? 0 : before.Version + 1, record);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

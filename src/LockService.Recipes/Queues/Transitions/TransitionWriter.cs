@@ -26,14 +26,15 @@ internal sealed class TransitionWriter(QueueWriter writer, QueueStore store, Lea
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
         CancellationToken cancellationToken
-    ) => (await CommitAsync(tree, transitions, null, null, store.NewDeadline(), cancellationToken)).Committed;
+    ) => (await CommitAsync(tree, transitions, null, null, store.NewDeadline(), cancellationToken)).Result.Committed;
 
     /// <summary>
     /// Commits transitions atomically, together with the operations from <paramref name="addParts"/>. <paramref name="onLateCommit"/> is
     /// called if the write commits after this call has timed out or was cancelled. For <paramref name="pauseVersion"/>, see
     /// <see cref="QueueTree.NewWrite"/>.
     /// </summary>
-    internal async Task<CommitResult> CommitAsync(
+    /// <returns>The result, and the write that it refers to.</returns>
+    internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
         Action<AtomicWrite>? addParts,
@@ -43,7 +44,7 @@ internal sealed class TransitionWriter(QueueWriter writer, QueueStore store, Lea
         int? pauseVersion = null
     )
     {
-        CommitResult result = await writer.CommitAsync(
+        (CommitResult result, AtomicWrite sent) = await writer.CommitAsync(
             () =>
             {
                 AtomicWrite write = tree.NewWrite(OnLateCommit, pauseVersion);
@@ -59,7 +60,7 @@ internal sealed class TransitionWriter(QueueWriter writer, QueueStore store, Lea
             OnCommitted(tree, transitions, result);
         }
 
-        return result;
+        return (result, sent);
 
         void OnLateCommit(CommitResult late)
         {
