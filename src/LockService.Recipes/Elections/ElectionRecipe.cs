@@ -33,6 +33,7 @@ namespace LockService.Recipes.Elections;
 /// </remarks>
 internal sealed class ElectionRecipe(
     [FromKeyedServices("election")] LeaseCommands leases,
+    AcquireCommand acquire,
     LeaseFeeds<ElectionEvent> feeds,
     Renewer renewer,
     LeaseStore leaseStore,
@@ -79,7 +80,7 @@ internal sealed class ElectionRecipe(
                 : new CampaignResult.Ended();
         }
 
-        return await leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellationToken) switch
+        return await acquire.RunAsync([leases.Resource(name)], [LockMode.Exclusive], asked, cancellationToken) switch
         {
             AcquireResult.Granted(var grant) => new CampaignResult.Elected(
                 await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value)

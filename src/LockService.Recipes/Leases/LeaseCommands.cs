@@ -1,20 +1,16 @@
-using System.Diagnostics;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
-using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Idempotency;
-using LockService.Recipes.Store.Instances;
-using LockService.Recipes.Store.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace LockService.Recipes.Leases;
 
 /// <summary>
-/// Acquire, renew, release and force-release for one kind of resource, with idempotency keys. The recipes for locks, semaphores, elections,
-/// groups and once are built on it. It is a keyed service, whose key is the <see cref="LeaseKind.Name"/>.
+/// Renew, release and force-release for one kind of resource, with idempotency keys. The recipes for locks, semaphores, elections, groups
+/// and once are built on it, and on <see cref="AcquireCommand"/>. It is a keyed service, whose key is the <see cref="LeaseKind.Name"/>.
 /// </summary>
 /// <remarks>
 /// A retry with the same idempotency key does not just return the recorded grant or renewal; it also renews the lease. The client counts
@@ -23,7 +19,6 @@ namespace LockService.Recipes.Leases;
 /// </remarks>
 internal sealed class LeaseCommands(
     [FromKeyedServices] LeaseKind kind,
-    AcquireCommand acquire,
     Renewer renewer,
     LeaseReader leaseReader,
     LeaseTerminator terminator,
@@ -51,23 +46,6 @@ internal sealed class LeaseCommands(
         ResourceName.ThrowIfInvalid(name);
         return Find(leaseId) is { } lease && lease.Resource.Name == name ? lease : null;
     }
-
-    internal Task<AcquireResult> AcquireAsync(string name, LockMode mode, AcquireOptions options, CancellationToken cancellationToken) =>
-        AcquireAsync([Resource(name)], [mode], options, cancellationToken);
-
-    /// <summary>
-    /// Acquires one lease on the given resources, or replays the grant of an earlier request with the same idempotency key.
-    /// </summary>
-    /// <param name="resources">The resources, sorted by name.</param>
-    /// <param name="modes">The mode for each resource.</param>
-    /// <param name="options">The request.</param>
-    /// <param name="cancellationToken">Signals that the client has disconnected.</param>
-    internal Task<AcquireResult> AcquireAsync(
-        IReadOnlyList<LeaseResource> resources,
-        IReadOnlyList<LockMode> modes,
-        AcquireOptions options,
-        CancellationToken cancellationToken
-    ) => acquire.RunAsync(resources, modes, options, cancellationToken);
 
     /// <returns>Null if the lease does not exist.</returns>
     internal Task<LockGrant?> RenewAsync(Lease? lease, RenewTerms terms, KeyedRequest? key, CancellationToken cancellationToken)
@@ -140,67 +118,4 @@ internal sealed class LeaseCommands(
             },
             _ => true
         );
-}
-
-/// <summary>
-/// Applies the idempotency key of an acquire request, passes the request to its <see cref="IAcquirer"/>, and measures it.
-/// </summary>
-internal sealed class AcquireCommand(
-    IEnumerable<IAcquirer> acquirers,
-    Renewer renewer,
-    LeaseMetrics metrics,
-    IdempotentRequests idempotency,
-    SharedClock sharedClock,
-    InstanceLifetime lifetime,
-    TimeProvider clock
-)
-{
-    internal Task<AcquireResult> RunAsync(
-        IReadOnlyList<LeaseResource> resources,
-        IReadOnlyList<LockMode> modes,
-        AcquireOptions options,
-        CancellationToken cancellationToken
-    )
-    {
-        long arrivedAt = clock.GetTimestamp();
-        IAcquirer acquirer = acquirers.Last(candidate => candidate.Handles(resources));
-        bool isSingleWrite = acquirer.RecordsWithGrant && options.Converts is null;
-        return idempotency.RunAsync<AcquireResult>(
-            isSingleWrite ? options.Key?.AsSingleWrite() : options.Key,
-            (record, _) =>
-            {
-                Conversion? conversion = options.Converts is { } held ? renewer.PrepareConversion(held, modes[0]) : null;
-                var request = new LeaseRequest(lifetime, clock, resources, modes, options, record, conversion);
-                return ExecuteAsync(acquirer, new Acquisition(request, arrivedAt), cancellationToken);
-            },
-            async (outcome, deadline) =>
-            {
-                LockGrant? grant = await renewer.ReplayAsync(resources[0].Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
-                return grant is null ? (new AcquireResult.Ended(), false) : (new AcquireResult.Granted(grant), true);
-            }
-        );
-    }
-
-    private async Task<AcquireResult> ExecuteAsync(IAcquirer acquirer, Acquisition acquisition, CancellationToken cancellationToken)
-    {
-        LeaseRequest request = acquisition.Request;
-        if (request.Options.MinHold > TimeSpan.Zero || request.Options.MaxHold is not null)
-        {
-            await sharedClock.KnownAsync(cancellationToken);
-        }
-
-        using Activity? activity = Tracing.Start("acquire");
-        activity?.SetTag("kind", request.Resources[0].Kind.Folder);
-        AcquireResult? result = null;
-        try
-        {
-            result = await acquirer.AcquireAsync(acquisition, cancellationToken);
-            return result;
-        }
-        finally
-        {
-            metrics.AcquireCompleted(request, result, clock.GetElapsedTime(acquisition.ArrivedAt), acquisition.HasQueued);
-            activity?.SetTag("outcome", result?.GetType().Name);
-        }
-    }
 }

@@ -39,6 +39,7 @@ namespace LockService.Recipes.Locks;
 /// </remarks>
 internal sealed class LockRecipe(
     [FromKeyedServices("lock")] LeaseCommands leases,
+    AcquireCommand acquire,
     LeaseFeeds<LockEvent> feeds,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
@@ -74,7 +75,7 @@ internal sealed class LockRecipe(
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         return options.LeaseId is null
-            ? leases.AcquireAsync(name, options.Mode, options, cancellationToken)
+            ? acquire.RunAsync([leases.Resource(name)], [options.Mode], options, cancellationToken)
             : ReacquireAsync(name, options, cancellationToken);
     }
 
@@ -136,7 +137,7 @@ internal sealed class LockRecipe(
             Ttl = TimeSpan.FromMilliseconds(record.TtlMs),
             Converts = seen,
         };
-        return await leases.AcquireAsync(name, options.Mode, conversion, cancellationToken);
+        return await acquire.RunAsync([leases.Resource(name)], [options.Mode], conversion, cancellationToken);
     }
 
     /// <summary>

@@ -35,6 +35,7 @@ namespace LockService.Recipes.Once;
 /// </remarks>
 internal sealed class OnceRecipe(
     [FromKeyedServices("once")] LeaseCommands leases,
+    AcquireCommand acquire,
     ForceRelease forceRelease,
     OnceValues values,
     IdempotentRequests idempotency,
@@ -66,7 +67,8 @@ internal sealed class OnceRecipe(
             return known;
         }
 
-        AcquireResult result = await leases.AcquireAsync(key, LockMode.Exclusive, options with { Wait = TimeSpan.Zero }, cancellationToken);
+        AcquireOptions withoutWait = options with { Wait = TimeSpan.Zero };
+        AcquireResult result = await acquire.RunAsync([leases.Resource(key)], [LockMode.Exclusive], withoutWait, cancellationToken);
         return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
             ? await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken)
             : await ConcludeAsync(key, options, result, cancellationToken);
@@ -151,9 +153,9 @@ internal sealed class OnceRecipe(
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bool isAnswered = false;
-        Task<AcquireResult> acquiring = leases.AcquireAsync(
-            key,
-            LockMode.Exclusive,
+        Task<AcquireResult> acquiring = acquire.RunAsync(
+            [leases.Resource(key)],
+            [LockMode.Exclusive],
             options with
             {
                 IsAnswered = () => isAnswered,

@@ -37,6 +37,7 @@ namespace LockService.Recipes.Semaphores;
 /// </remarks>
 internal sealed class SemaphoreRecipe(
     [FromKeyedServices("semaphore")] LeaseCommands leases,
+    AcquireCommand acquire,
     LeaseFeeds<SemaphoreEvent> feeds,
     ForceRelease forceRelease,
     LeaseStore leaseStore,
@@ -141,7 +142,7 @@ internal sealed class SemaphoreRecipe(
         AcquireResult result = await (
             options.LeaseId is { } own
                 ? leases.ReacquireAsync(leases.Find(name, own), options.Ttl, options.Key, cancellationToken)
-                : leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellationToken)
+                : acquire.RunAsync([leases.Resource(name)], [LockMode.Exclusive], asked, cancellationToken)
         );
         return result switch
         {

@@ -3,8 +3,6 @@ using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Idempotency;
-using LockService.Recipes.Store.Instances;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Persistence;
 
@@ -180,43 +178,3 @@ internal sealed record LeaseDecision<TOutcome>(TOutcome Outcome, QueueChange Cha
 /// <param name="Before">The queues that the decision saw.</param>
 /// <param name="After">The queues that the decision produced. A later change in the same write may have changed them again.</param>
 internal readonly record struct QueueChange(LeaseDocument[] Before, LeaseDocument[] After);
-
-/// <summary>Reads the resources of one kind, such as all locks.</summary>
-/// <remarks>
-/// <code>
-/// &lt;root&gt;/locks/&lt;name&gt;           holders and waiters (<see cref="LeaseDocument"/>); deleted when it is empty
-/// &lt;root&gt;/locks/&lt;name&gt;/&lt;lease&gt;   one lease (<see cref="LeaseRecord"/>); its czxid is the fencing token
-/// &lt;root&gt;/sessions/&lt;id&gt;          ephemeral; one for each session of an instance (<see cref="InstanceLiveness"/>)
-/// &lt;root&gt;/granted/&lt;lease&gt;        created and deleted in one transaction (<c>RemoteGrantWatcher</c>)
-/// </code>
-/// Invariant: a lease's znode exists exactly as long as the queue lists the lease as a holder. Only a change made directly in ZooKeeper, or a
-/// fault of ZooKeeper, can break this, and <see cref="LeaseRepair"/> restores it.
-/// </remarks>
-internal sealed class LeaseDirectory(
-    string root,
-    LeaseKind kind,
-    DocumentDirectory<LeaseDocument?, bool> queues,
-    LeaseContentPolicy content
-)
-{
-    internal LeaseKind Kind => kind;
-
-    internal DocumentDirectory<LeaseDocument?, bool> Queues => queues;
-
-    internal LeaseResource this[string name]
-    {
-        get
-        {
-            ResourceName.ThrowIfInvalid(name);
-            return new LeaseResource(root, kind, name);
-        }
-    }
-
-    /// <summary>Reads a queue, without the waiters that are known to be dead. Linearizable.</summary>
-    internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken) =>
-        content.Refresh((await Queues.GetAsync(name, cancellationToken)).Content) ?? LeaseDocument.Empty;
-
-    /// <summary>Parses a resource's znode. A missing or unreadable znode yields the empty queue.</summary>
-    internal LeaseDocument Parse(NodeData? node) =>
-        content.ApplyZxid(node is null ? null : LeaseDocument.Parse(node.Data), node?.Stat.ModifiedZxid ?? 0) ?? LeaseDocument.Empty;
-}

@@ -1,8 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Persistence;
-using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Instances;
@@ -94,72 +91,4 @@ internal sealed class WaiterWaits(BlockerTracker blockers, RemoteGrantWatcher gr
         wakeUp
             .WaitAsync(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(timeout.TotalMilliseconds))), clock, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-}
-
-/// <summary>Keeps a waiter from being blocked forever by leases and waiters whose instance has died.</summary>
-internal sealed class BlockerTracker(
-    LeaseStore leaseStore,
-    LeaseZnodeReader znodes,
-    LocalWaiters localWaiters,
-    LeaseObserver observer,
-    QueueRecovery recovery
-)
-{
-    internal static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
-
-    /// <summary>
-    /// Tracks the expiry of the leases that block the waiter, in case the instance that tracks them dies. For each resource, only one of
-    /// this instance's waiters does this.
-    /// </summary>
-    /// <param name="acquisition">The request.</param>
-    /// <param name="known">The queues, or null to read them and repair what a dead instance has left behind.</param>
-    internal async Task TrackHoldersAsync(Acquisition acquisition, LeaseDocument[]? known)
-    {
-        LeaseRequest request = acquisition.Request;
-        bool[] isChecker = [.. request.Resources.Select(resource => localWaiters.TryBecomeChecker(acquisition.Waiter, resource))];
-        if (!isChecker.Contains(true))
-        {
-            return;
-        }
-
-        try
-        {
-            LeaseDocument[] queues = known ?? await leaseStore.ReadAsync(request.Resources, CancellationToken.None);
-            foreach ((LeaseResource resource, LeaseDocument queue) in request.Resources.Zip(queues).Where((_, i) => isChecker[i]))
-            {
-                if (known is null && queue.WaiterOf(request.Node) is null && queue.HolderOf(request.Node) is null)
-                {
-                    // No instance reports a queue that was deleted directly in ZooKeeper, so make all its waiters read it again.
-                    localWaiters.Resynchronize(waiter => waiter.Request.Resources.Any(other => other.Path == resource.Path));
-                }
-
-                if (known is null && (queue.HasUnsavedRemovals || !ReferenceEquals(queue.Advance(), queue)))
-                {
-                    // The queue has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it
-                    // has probably died, so do that from here.
-                    await recovery.RecoverAsync(resource);
-                }
-
-                IEnumerable<string> leases = resource.HolderPaths(queue);
-                foreach (string lease in known is null ? leases.Take(LeaseDocument.MaxGrants) : [])
-                {
-                    // This instance may have missed a ShorteningNotice while it was disconnected. A short lease is read soon anyway.
-                    if (observer.Remaining(lease) > CheckInterval)
-                    {
-                        observer.ReadSoon(lease);
-                    }
-                }
-
-                await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
-                foreach (string lease in leases)
-                {
-                    observer.Prioritize(lease);
-                }
-            }
-        }
-        catch (CoordinationException)
-        {
-            // The next periodic check tries again.
-        }
-    }
 }
