@@ -184,6 +184,19 @@ public sealed class ImportTests
     [Fact]
     public void Lower_layers_do_not_depend_on_higher_layers() => Repository.Product.SelectMany(WrongNamespaces).ShouldBeNone();
 
+    /// <summary>
+    /// <c>LocalQueue</c> refers to the top layers. It is in the enclosing namespace, so a layer could use it without an import.
+    /// </summary>
+    [Fact]
+    public void Queue_layers_do_not_use_LocalQueue() =>
+        (
+            from file in Repository.Product
+            where s_queueLayers.Any(layer => IsIn(file, $"src/{Recipes}/Queues/{layer}/"))
+            from name in file.Nodes<IdentifierNameSyntax>()
+            where name.Identifier.Text is "LocalQueue" or "LocalQueues"
+            select file.Finding(name, "Take the part of the LocalQueue that this layer needs as a parameter.")
+        ).ShouldBeNone();
+
     [Fact]
     public void Every_rule_names_a_folder_that_exists() =>
         Assert.All(s_namespaces, rule => Assert.Contains(Repository.Product, file => IsIn(file, rule.Path)));

@@ -1,6 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text;
-using LockService.Recipes.Leases.Reading;
+using LockService.Recipes.Leases.Model;
 
 namespace LockService.Recipes.Leases;
 

@@ -63,7 +63,7 @@ internal sealed class QueueConsumers(
                         cancellationToken
                     );
             },
-            async (outcome, deadline) => (await leases.ReplayAsync(queue, QueueOutcome.Parse(outcome.Json), lease, deadline), true)
+            async (outcome, deadline) => (await leases.ReplayAsync(queue.Cache, QueueOutcome.Parse(outcome.Json), lease, deadline), true)
         );
     }
 
@@ -119,10 +119,10 @@ internal sealed class QueueConsumers(
     {
         return idempotency.RunAsync(
             key?.WithReserve(),
-            (record, deadline) => leases.ChangeAsync(queue, leaseIds, Extend, isExtension: true, record, deadline, cancellationToken),
+            (record, deadline) => leases.ChangeAsync(queue.Cache, leaseIds, Extend, isExtension: true, record, deadline, cancellationToken),
             async (outcome, deadline) =>
             {
-                IReadOnlyList<string> lost = await leases.RestartAsync(queue, leaseIds, lease ?? TimeSpan.Zero, deadline);
+                IReadOnlyList<string> lost = await leases.RestartAsync(queue.Cache, leaseIds, lease ?? TimeSpan.Zero, deadline);
                 return (lost, lost.SequenceEqual(QueueOutcome.Parse(outcome.Json)));
             }
         );
@@ -142,7 +142,7 @@ internal sealed class QueueConsumers(
         ArgumentNullException.ThrowIfNull(leaseIds);
         return idempotency.RunAsync(
             key?.WithReserve().AsSingleWrite(),
-            (record, deadline) => leases.ChangeAsync(queue, leaseIds, next, isExtension: false, record, deadline, cancellationToken),
+            (record, deadline) => leases.ChangeAsync(queue.Cache, leaseIds, next, isExtension: false, record, deadline, cancellationToken),
             outcome => QueueOutcome.Parse(outcome.Json)
         );
     }

@@ -72,7 +72,17 @@ internal sealed class QueueMessages(
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
             key,
-            (record, deadline) => changes.ChangeAsync(queue, messageId, delay, priority, record, deadline, cancellationToken),
+            (record, deadline) =>
+                changes.ChangeAsync(
+                    queue.Cache,
+                    queue.Enqueues.RequestExclusiveAccess,
+                    messageId,
+                    delay,
+                    priority,
+                    record,
+                    deadline,
+                    cancellationToken
+                ),
             outcome => (MessageChange.Done, QueueOutcome.Parse(outcome.Json)[0])
         );
     }
@@ -95,7 +105,7 @@ internal sealed class QueueMessages(
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
             key?.WithReserve(),
-            (record, deadline) => changes.RemoveAsync(queue, messageId, isForced, record, deadline, cancellationToken),
+            (record, deadline) => changes.RemoveAsync(queue.Cache, messageId, isForced, record, deadline, cancellationToken),
             _ => MessageChange.Done
         );
     }

@@ -280,7 +280,16 @@ internal sealed class QueueRecipe(
         LocalQueue queue = queues.GetOrAdd(name);
         bool isApplied = await idempotency.RunAsync(
             key,
-            (record, deadline) => changes.SetAsync(queue, settings, condition, record, deadline, cancellationToken),
+            (record, deadline) =>
+                changes.SetAsync(
+                    queue.Cache,
+                    queue.Enqueues.RequestExclusiveAccess,
+                    settings,
+                    condition,
+                    record,
+                    deadline,
+                    cancellationToken
+                ),
             _ => true
         );
         if (!isApplied)
@@ -325,7 +334,8 @@ internal sealed class QueueRecipe(
         LocalQueue queue = queues.GetOrAdd(name);
         return idempotency.RunAsync(
             key?.WithReserve(),
-            (record, deadline) => changes.RemoveAsync(queue, condition, record, deadline, cancellationToken),
+            (record, deadline) =>
+                changes.RemoveAsync(queue.Cache, queue.Enqueues.RequestExclusiveAccess, condition, record, deadline, cancellationToken),
             _ => RemoveResult.Removed
         );
     }
@@ -342,7 +352,8 @@ internal sealed class QueueRecipe(
         LocalQueue queue = queues.GetOrAdd(name);
         bool isApplied = await idempotency.RunAsync(
             key,
-            (record, deadline) => changes.PauseAsync(queue, pauses, record, deadline, cancellationToken),
+            (record, deadline) =>
+                changes.PauseAsync(queue.Cache, queue.Enqueues.RequestExclusiveAccess, pauses, record, deadline, cancellationToken),
             _ => true
         );
         if (!isApplied)

@@ -221,12 +221,6 @@ internal sealed class LeaseReader(
     private sealed record SeenHolder(Holder Holder, LeaseRecord? Lease);
 }
 
-/// <summary>A lease as it was read from ZooKeeper.</summary>
-/// <param name="Lease">The lease's identity.</param>
-/// <param name="Version">The version of its znode.</param>
-/// <param name="Held">Its record and fencing token.</param>
-internal sealed record SeenLease(Lease Lease, int Version, HeldLease Held);
-
 /// <summary>
 /// Adds the clients that hold or wait for a resource without going through the service, if any, to the state that was built from its queue.
 /// </summary>

@@ -5,6 +5,7 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Background;
+using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Idempotency;
 using LockService.Recipes.Store.Instances;
 using LockService.ZooKeeper;
@@ -24,7 +25,8 @@ internal sealed class MessageChanges(
     /// <summary>Changes the delay or the priority of a message that is not leased. A null argument keeps the current value.</summary>
     /// <returns>The result, and the message's id afterwards. A new priority gives the message a new id.</returns>
     internal Task<(MessageChange Change, string MessageId)> ChangeAsync(
-        LocalQueue queue,
+        CachedQueue queue,
+        Func<ExclusiveAccess> pauseEnqueues,
         string messageId,
         TimeSpan? delay,
         int? priority,
@@ -35,12 +37,12 @@ internal sealed class MessageChanges(
     {
         // A new priority needs a new message number, and assigning a number writes the queue's tail znode.
         return priority is null
-            ? transactions.ChangeMessagesAsync(queue, _ => PlanAsync(), deadline, cancellationToken)
-            : transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+            ? transactions.ChangeMessagesAsync(queue.Pointer, _ => PlanAsync(), deadline, cancellationToken)
+            : transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<(MessageChange, string)>> PlanAsync()
         {
-            if (await FindAsync(queue.Cache, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
+            if (await FindAsync(queue, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
             {
                 return new((MessageChange.NotFound, messageId));
             }
@@ -54,7 +56,7 @@ internal sealed class MessageChanges(
             DeliveryRecord after = await WithDelayAsync(before, delay, cancellationToken);
             if (priority is { } newPriority && newPriority != message.Name.Priority)
             {
-                return await PlanNewPriorityAsync(queue.Cache, tail, message, newPriority, after, record, deadline);
+                return await PlanNewPriorityAsync(queue, tail, message, newPriority, after, record, deadline);
             }
 
             if (message.Delivery is null && after.State == DeliveryState.Returned)
@@ -71,7 +73,7 @@ internal sealed class MessageChanges(
 
     /// <summary>Deletes a message. A leased message is deleted only if <paramref name="isForced"/> is true.</summary>
     internal Task<MessageChange> RemoveAsync(
-        LocalQueue queue,
+        CachedQueue queue,
         string messageId,
         bool isForced,
         IdempotencyRecord? record,
@@ -79,11 +81,11 @@ internal sealed class MessageChanges(
         CancellationToken cancellationToken
     )
     {
-        return transactions.ChangeMessagesAsync(queue, _ => PlanAsync(), deadline, cancellationToken);
+        return transactions.ChangeMessagesAsync(queue.Pointer, _ => PlanAsync(), deadline, cancellationToken);
 
         async Task<QueuePlan<MessageChange>> PlanAsync()
         {
-            if (await FindAsync(queue.Cache, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
+            if (await FindAsync(queue, messageId, deadline) is not (VersionedTail tail, ReadyMessage message))
             {
                 return new(MessageChange.NotFound);
             }

@@ -2,6 +2,7 @@ using LockService.Recipes.Queues.Cleanup;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;
 
@@ -13,7 +14,8 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
     /// <summary>Replaces the settings, and creates the queue if it does not exist.</summary>
     /// <returns>False if the condition did not hold.</returns>
     internal Task<bool> SetAsync(
-        LocalQueue queue,
+        CachedQueue queue,
+        Func<ExclusiveAccess> pauseEnqueues,
         QueueSettings settings,
         StateCondition condition,
         IdempotencyRecord? record,
@@ -21,17 +23,17 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
         CancellationToken cancellationToken
     )
     {
-        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<bool>> PlanAsync()
         {
-            VersionedTail? before = await queue.Cache.FindAsync(deadline);
+            VersionedTail? before = await queue.FindAsync(deadline);
             if (!condition.HoldsFor(before is not null, before?.Record.Settings.Version))
             {
                 return new(false);
             }
 
-            QueueTree tree = before?.Tree ?? QueueTree.New(store.Root, queue.Cache.Name);
+            QueueTree tree = before?.Tree ?? QueueTree.New(store.Root, queue.Name);
             var after = VersionedTail.AfterWrite(tree, before, (before?.Record ?? new TailRecord()) with { Settings = settings });
             return new(
                 true,
@@ -40,7 +42,7 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
                     writer.AddTail(write, before, after);
                     record?.AddTo(write, QueueOutcome.Of([]));
                 },
-                _ => queue.Cache.Update(after)
+                _ => queue.Update(after)
             );
         }
     }
@@ -52,18 +54,19 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
     /// </remarks>
     /// <returns>False if the queue does not exist.</returns>
     internal Task<bool> PauseAsync(
-        LocalQueue queue,
+        CachedQueue queue,
+        Func<ExclusiveAccess> pauseEnqueues,
         bool pauses,
         IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<bool>> PlanAsync()
         {
-            if (await queue.Cache.FindAsync(deadline) is not { } before)
+            if (await queue.FindAsync(deadline) is not { } before)
             {
                 return new(false);
             }
@@ -84,25 +87,26 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
 
                     record?.AddTo(write, QueueOutcome.Of([]));
                 },
-                _ => queue.Cache.Update(VersionedTail.AfterWrite(before.Tree, before, after))
+                _ => queue.Update(VersionedTail.AfterWrite(before.Tree, before, after))
             );
         }
     }
 
     /// <summary>Deletes the queue's pointer and tail, which ends its incarnation. Its messages are deleted in the background.</summary>
     internal Task<RemoveResult> RemoveAsync(
-        LocalQueue queue,
+        CachedQueue queue,
+        Func<ExclusiveAccess> pauseEnqueues,
         StateCondition condition,
         IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        return transactions.ChangeTailAsync(queue, PlanAsync, deadline, cancellationToken);
+        return transactions.ChangeTailAsync(queue.Pointer, pauseEnqueues, PlanAsync, deadline, cancellationToken);
 
         async Task<QueuePlan<RemoveResult>> PlanAsync()
         {
-            if (await FindToRemoveAsync(queue.Cache, condition, deadline) is not { } tail)
+            if (await FindToRemoveAsync(queue, condition, deadline) is not { } tail)
             {
                 return new(RemoveResult.NotFound);
             }
@@ -126,7 +130,7 @@ internal sealed class QueueChanges(QueueTransactions transactions, QueueWriter w
                 },
                 written =>
                 {
-                    queue.Cache.Invalidate(tail);
+                    queue.Invalidate(tail);
                     _ = removal.RunInBackgroundAsync(tail.Tree);
                 }
             );

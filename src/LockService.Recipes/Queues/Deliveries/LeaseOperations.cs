@@ -30,7 +30,7 @@ internal sealed class LeaseOperations(
     /// </summary>
     /// <returns>The leases that had already ended, in the order given.</returns>
     internal Task<IReadOnlyList<string>> ChangeAsync(
-        LocalQueue queue,
+        CachedQueue queue,
         IReadOnlyList<string> leaseIds,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         bool isExtension,
@@ -40,11 +40,16 @@ internal sealed class LeaseOperations(
     )
     {
         DeliveryId[] wanted = Parse(leaseIds);
-        return transactions.ChangeMessagesAsync(queue, isFirstAttempt => PlanAsync(useCache: isFirstAttempt), deadline, cancellationToken);
+        return transactions.ChangeMessagesAsync(
+            queue.Pointer,
+            isFirstAttempt => PlanAsync(useCache: isFirstAttempt),
+            deadline,
+            cancellationToken
+        );
 
         async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync(bool useCache)
         {
-            if (await FindAsync(queue.Cache, wanted, useCache, deadline) is not { } tail)
+            if (await FindAsync(queue, wanted, useCache, deadline) is not { } tail)
             {
                 return new(leaseIds);
             }
@@ -90,7 +95,7 @@ internal sealed class LeaseOperations(
     /// </summary>
     /// <returns>The leases that have ended, in the order given.</returns>
     internal Task<IReadOnlyList<string>> RestartAsync(
-        LocalQueue queue,
+        CachedQueue queue,
         IReadOnlyList<string> leaseIds,
         TimeSpan atLeast,
         Deadline deadline
@@ -110,7 +115,7 @@ internal sealed class LeaseOperations(
     /// restarted first, and those that have ended are left out.
     /// </summary>
     internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
-        LocalQueue queue,
+        CachedQueue queue,
         IReadOnlyList<string> leaseIds,
         TimeSpan lease,
         Deadline deadline
@@ -118,7 +123,7 @@ internal sealed class LeaseOperations(
     {
         IReadOnlyList<string> lost = await RestartAsync(queue, leaseIds, lease, deadline);
         DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
-        if (held.Length == 0 || queue.Cache.Tail is not { } tail)
+        if (held.Length == 0 || queue.Tail is not { } tail)
         {
             return [];
         }

@@ -16,21 +16,17 @@ namespace LockService.Recipes.Queues.Storage;
 internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter writer)
 {
     /// <summary>
-    /// Runs a change that writes the queue's tail. This instance's enqueues are paused meanwhile, because they write the tail too and could
-    /// starve the change with version conflicts.
+    /// Runs a change that writes the queue's tail. <paramref name="pauseEnqueues"/> pauses this instance's enqueues meanwhile, because they
+    /// write the tail too and could starve the change with version conflicts.
     /// </summary>
     /// <returns>The result of the last plan.</returns>
     internal Task<T> ChangeTailAsync<T>(
-        LocalQueue queue,
+        string pointer,
+        Func<ExclusiveAccess> pauseEnqueues,
         Func<Task<QueuePlan<T>>> plan,
         Deadline deadline,
         CancellationToken cancellationToken
-    ) =>
-        RunAsync(
-            new Participant<T>(queue.Cache.Pointer, writer, _ => plan(), queue.Enqueues.RequestExclusiveAccess),
-            deadline,
-            cancellationToken
-        );
+    ) => RunAsync(new Participant<T>(pointer, writer, _ => plan(), pauseEnqueues), deadline, cancellationToken);
 
     /// <summary>
     /// Runs a change to existing messages. It runs concurrently with enqueues. The argument of <paramref name="plan"/> is true in the first
@@ -38,11 +34,11 @@ internal sealed class QueueTransactions(TransactionRunner runner, QueueWriter wr
     /// </summary>
     /// <returns>The result of the last plan.</returns>
     internal Task<T> ChangeMessagesAsync<T>(
-        LocalQueue queue,
+        string pointer,
         Func<bool, Task<QueuePlan<T>>> plan,
         Deadline deadline,
         CancellationToken cancellationToken
-    ) => RunAsync(new Participant<T>($"{queue.Cache.Pointer}/leases", writer, plan, requestAccess: null), deadline, cancellationToken);
+    ) => RunAsync(new Participant<T>($"{pointer}/leases", writer, plan, requestAccess: null), deadline, cancellationToken);
 
     private async Task<T> RunAsync<T>(Participant<T> participant, Deadline deadline, CancellationToken cancellationToken)
     {
