@@ -171,7 +171,7 @@ public static class RecipeRegistration
 
     private static void AddEngine(ServiceCollection services)
     {
-        services.AddSingleton<DocumentDirectoryFactory>();
+        services.AddSingleton<DocumentDirectories>();
         services.AddSingleton<DocumentReader>();
         services.AddSingleton<DocumentCleanup>();
         services.AddSingleton<TransactionRunner>();
@@ -201,7 +201,7 @@ public static class RecipeRegistration
         services.AddSingleton<LeaseZnodeReader>();
         services.AddSingleton<LeaseScanner>();
         services.AddSingleton<ResourceRepair>();
-        services.AddSingleton<QueueRecovery>();
+        services.AddSingleton<WaiterRecovery>();
         services.AddSingleton<ParkedWaiters>();
         services.AddSingleton<ConflictFindings>();
         services.AddSingleton<LeaseContentPolicy>();
@@ -238,7 +238,7 @@ public static class RecipeRegistration
         services.AddSingleton(provider => new Lazy<IExpiryHandler>(provider.GetRequiredService<IExpiryHandler>));
 
         // Likewise, a write that reaches the limit on grants starts another write.
-        services.AddSingleton(provider => new Lazy<QueueRecovery>(provider.GetRequiredService<QueueRecovery>));
+        services.AddSingleton(provider => new Lazy<WaiterRecovery>(provider.GetRequiredService<WaiterRecovery>));
     }
 
     /// <summary>

@@ -5,9 +5,9 @@ using LockService.Recipes.Store.Instances;
 namespace LockService.Recipes.Barriers;
 
 /// <summary>The barriers' documents, and the limit on the requests that wait at them.</summary>
-internal sealed class BarrierStore(DocumentDirectoryFactory directories, InstanceLiveness liveness, CoordinationOptions options)
+internal sealed class BarrierStore(DocumentDirectories directories, InstanceLiveness liveness, CoordinationOptions options)
 {
-    internal DocumentDirectory<BarrierDocument?, BarrierStep> Documents { get; } = directories.Create(BarrierKind.Instance);
+    internal DocumentDirectory<BarrierDocument?, BarrierStep> Documents { get; } = directories.GetOrAdd(BarrierKind.Instance);
 
     internal WaiterLimit Waiters { get; } = new(options.MaxWaiters);
 

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Configuration;
 
 /// <summary>Reads configuration keys and their bodies, and enlists keys in transactions. Thread-safe.</summary>
 internal sealed class ConfigStore(
-    DocumentDirectoryFactory directories,
+    DocumentDirectories directories,
     ConfigBodies bodies,
     BodyPieces pieces,
     StoreReader store,
@@ -22,7 +22,7 @@ internal sealed class ConfigStore(
     /// <summary>A page of a list ends early once its bodies exceed this many bytes.</summary>
     private const long MaxPageBytes = 4 * 1024 * 1024;
 
-    internal DocumentDirectory<ConfigKey?, StoredVersion> Documents { get; } = directories.Create(ConfigKind.Instance);
+    internal DocumentDirectory<ConfigKey?, StoredVersion> Documents { get; } = directories.GetOrAdd(ConfigKind.Instance);
 
     internal static ConfigState? StateOf(string key, DocumentNode<ConfigKey?> document) =>
         document.Content is { } content ? StateOf(key, content.Newest, document.Zxid!.Value) : null;

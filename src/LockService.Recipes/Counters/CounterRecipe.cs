@@ -30,9 +30,9 @@ internal sealed class CounterRecipe
 
     private readonly FeedRegistry<DocumentEvent> _feeds;
 
-    public CounterRecipe(DocumentDirectoryFactory directories, FeedRegistry<DocumentEvent> feeds)
+    public CounterRecipe(DocumentDirectories directories, FeedRegistry<DocumentEvent> feeds)
     {
-        _documents = directories.Create(CounterKind.Counters);
+        _documents = directories.GetOrAdd(CounterKind.Counters);
         _feeds = feeds;
     }
 

@@ -26,9 +26,9 @@ internal sealed class FenceRecipe
     private readonly DocumentDirectory<long?, CounterOutcome> _documents;
     private long _rejected;
 
-    public FenceRecipe(DocumentDirectoryFactory directories, Meter meter)
+    public FenceRecipe(DocumentDirectories directories, Meter meter)
     {
-        _documents = directories.Create(CounterKind.Fences);
+        _documents = directories.GetOrAdd(CounterKind.Fences);
         meter.CreateObservableCounter(
             "lockservice.fences.rejected",
             () => Interlocked.Read(ref _rejected),

@@ -23,7 +23,7 @@ internal sealed class OnceValues
     private readonly FeedRegistry<DocumentEvent> _feeds;
 
     public OnceValues(
-        DocumentDirectoryFactory directories,
+        DocumentDirectories directories,
         StoreQuotas quotas,
         LeaseStore leaseStore,
         LeaseTerminator terminator,
@@ -37,7 +37,7 @@ internal sealed class OnceValues
         _transactions = transactions;
         _sharedClock = sharedClock;
         _feeds = feeds;
-        Documents = directories.Create(ValueKind.Instance);
+        Documents = directories.GetOrAdd(ValueKind.Instance);
         quotas.RegisterCleanup(Documents.Path, Documents.RemoveObsoleteAsync);
     }
 
@@ -71,7 +71,7 @@ internal sealed class OnceValues
     )
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(lease.Resource.Name);
-        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Queues.Enlist(lease.Resource.Name);
+        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(lease.Resource.Name);
         var loader = _terminator.Enlist(lease, [queue]);
         var computed = new ComputedValue(value, _sharedClock.Latest, (long)ttl.TotalMilliseconds);
         CommitResult? written = await _transactions.RunAsync(
@@ -92,7 +92,7 @@ internal sealed class OnceValues
     internal async Task<LeaseDocument> RemoveValueAndLoaderAsync(string key, IdempotencyRecord? record, Deadline deadline)
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(key);
-        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Queues.Enlist(key);
+        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(key);
         (LeaseDocument replaced, CommitResult? written) = await _transactions.RunAsync(
             [document, queue],
             () =>

@@ -10,7 +10,7 @@ namespace LockService.Recipes.RateLimits;
 
 /// <summary>Commits the steps of a take from several limits, and waits between them. Thread-safe.</summary>
 internal sealed class CombinedTakeRunner(
-    DocumentDirectoryFactory directories,
+    DocumentDirectories directories,
     TokenWaits waits,
     TransactionRunner transactions,
     CommitPipelines pipelines,
@@ -18,7 +18,7 @@ internal sealed class CombinedTakeRunner(
     TimeProvider clock
 )
 {
-    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents = directories.Create(RateLimitKind.Instance);
+    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents = directories.GetOrAdd(RateLimitKind.Instance);
 
     /// <summary>Runs the steps of a <see cref="CombinedTake"/>, and returns the last one. Only a completed take writes the record.</summary>
     internal async Task<TakeStep> RunAsync(

@@ -50,7 +50,7 @@ internal sealed class RateLimitRecipe
     private readonly SharedClock _sharedClock;
 
     public RateLimitRecipe(
-        DocumentDirectoryFactory directories,
+        DocumentDirectories directories,
         TokenWaits waits,
         CombinedTakeRunner combinedTakes,
         IdempotentRequests idempotency,
@@ -58,7 +58,7 @@ internal sealed class RateLimitRecipe
         SharedClock sharedClock
     )
     {
-        _documents = directories.Create(RateLimitKind.Instance);
+        _documents = directories.GetOrAdd(RateLimitKind.Instance);
         _waits = waits;
         _combinedTakes = combinedTakes;
         _idempotency = idempotency;

@@ -8,7 +8,7 @@ namespace LockService.Recipes.RateLimits;
 
 /// <summary>Waits until reserved tokens are due, and shortens the wait when any instance refunds tokens. Thread-safe.</summary>
 internal sealed class TokenWaits(
-    DocumentDirectoryFactory directories,
+    DocumentDirectories directories,
     FeedRegistry<DocumentEvent> feeds,
     SharedClock sharedClock,
     InstanceLifetime lifetime,
@@ -22,7 +22,7 @@ internal sealed class TokenWaits(
     /// </summary>
     private const long MaxExtraWaitMs = 100;
 
-    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents = directories.Create(RateLimitKind.Instance);
+    private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents = directories.GetOrAdd(RateLimitKind.Instance);
     private readonly string _refundNoticePath = $"{options.Root}/refunded";
 
     /// <summary>Makes a write notify the waiters on all instances of a refund.</summary>

@@ -30,7 +30,7 @@ namespace LockService.Recipes.Schedules;
 /// </para>
 /// </remarks>
 internal sealed class ScheduleRecipe(
-    DocumentDirectoryFactory directories,
+    DocumentDirectories directories,
     TransactionRunner transactions,
     IdempotentRequests idempotency,
     StoreQuotas quotas,
@@ -43,8 +43,8 @@ internal sealed class ScheduleRecipe(
     /// </summary>
     public const int MaxSchedules = 1_000;
 
-    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents = directories.Create(Schedule.Kind);
-    private readonly DocumentDirectory<ScheduleCounts?, bool> _counts = directories.Create(ScheduleCounts.Kind);
+    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents = directories.GetOrAdd(Schedule.Kind);
+    private readonly DocumentDirectory<ScheduleCounts?, bool> _counts = directories.GetOrAdd(ScheduleCounts.Kind);
 
     /// <summary>The parent znode of all schedules.</summary>
     internal string Path => _documents.Path;

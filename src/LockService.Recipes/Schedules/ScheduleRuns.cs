@@ -9,14 +9,14 @@ namespace LockService.Recipes.Schedules;
 
 /// <summary>The writes of the <see cref="Scheduler"/>: steps 2 and 4 in the remarks of <see cref="ScheduleRecipe"/>. Thread-safe.</summary>
 internal sealed class ScheduleRuns(
-    DocumentDirectoryFactory directories,
+    DocumentDirectories directories,
     QueueRecipe queues,
     TransactionRunner transactions,
     CommitPipelines pipelines,
     Meter meter
 )
 {
-    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents = directories.Create(Schedule.Kind);
+    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents = directories.GetOrAdd(Schedule.Kind);
     private readonly Counter<long> _missed = CreateMissedCounter(meter);
 
     /// <summary>Executes the due run of a schedule. After any exception it is safe to try again.</summary>

@@ -221,7 +221,7 @@ internal sealed class SemaphoreRecipe(
         force?.ThrowIfInvalid();
         LeaseResource resource = leases.Resource(name);
         return force is not null && condition.IsNone
-            ? leaseStore.Of(resource.Kind).Queues.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed)
+            ? leaseStore.Of(resource.Kind).Documents.RemovingUnreadableAsync(name, Remove, RemoveResult.Removed)
             : Remove();
 
         Task<RemoveResult> Remove() =>
@@ -262,7 +262,7 @@ internal sealed class SemaphoreRecipe(
             holders = await forceRelease.ReadLeasesAsync(resource, queue, deadline);
         }
 
-        DocumentParticipant<LeaseDocument?, bool> document = leaseStore.Of(resource.Kind).Queues.Enlist(resource.Name);
+        DocumentParticipant<LeaseDocument?, bool> document = leaseStore.Of(resource.Kind).Documents.Enlist(resource.Name);
         ((RemoveResult result, LeaseDocument before), CommitResult? written) = await transactions.RunAsync(
             [document],
             () =>

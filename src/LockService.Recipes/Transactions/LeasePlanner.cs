@@ -37,7 +37,7 @@ internal sealed class LeasePlanner(
 
         DocumentParticipant<LeaseDocument?, bool> AddDocument(Lease lease, string name) =>
             parts.GetOrAdd(PartKind.LeaseDocument, $"{lease.Resource.Kind.Folder}/{name}", () =>
-                leaseStore.Of(lease.Resource.Kind).Queues.Enlist(name)
+                leaseStore.Of(lease.Resource.Kind).Documents.Enlist(name)
             );
     }
 

@@ -142,7 +142,7 @@ public sealed class LockRaceTests
             await site.PassAsync(TimeSpan.FromSeconds(1));
             far.Latency = TimeSpan.FromMilliseconds(100);
 
-            Task looked = looking.Get<QueueRecovery>().RecoverAsync(LeaseResource.At("/lockservice/locks/l"));
+            Task looked = looking.Get<WaiterRecovery>().RecoverAsync(LeaseResource.At("/lockservice/locks/l"));
             await site.PassAsync(TimeSpan.FromMilliseconds(120));
             Coordination starting = site.Start();
             Task<AcquireResult> waiting = starting.Locks.AcquireAsync("l", s_wait, default);

@@ -55,7 +55,7 @@ public sealed class RepeatedWaiterTests
 
             // Hold back this instance's writes to the lock, so that the release and the retry are batched into one write.
             Task<AcquireResult> again;
-            using (second.Get<LeaseStore>().Of(LeaseKind.Lock).Queues.Enlist("a").RequestExclusiveAccess())
+            using (second.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("a").RequestExclusiveAccess())
             {
                 _ = isBeforeRelease ? null : second.Locks.ReleaseAsync("a", held.LeaseId);
                 again = second.Locks.AcquireAsync("a", Keyed("ann"), default);

@@ -194,7 +194,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             WaiterState.Joining =>
             [
                 .. WithFailures([.. granted, (WaiterEvent.Enqueued, Stored.Waiting)]),
-                .. Unchanged(WaiterEvent.Contended, WaiterEvent.Rejected, WaiterEvent.QueueFull),
+                .. Unchanged(WaiterEvent.Contended, WaiterEvent.Rejected, WaiterEvent.TooManyWaiters),
                 .. Unchanged(WaiterEvent.ConversionConflict, WaiterEvent.NotApplied, WaiterEvent.Dropped),
             ],
             WaiterState.Queued =>

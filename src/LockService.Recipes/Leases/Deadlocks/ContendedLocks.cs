@@ -29,11 +29,11 @@ internal sealed class ContendedLocks(LeaseStore leaseStore, DirectoryIndexes ind
     internal async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
         if (
-            await store.ReadAsync((client, token) => indexes.FindAsync(client, Locks.Queues.Path, token), cancellationToken)
+            await store.ReadAsync((client, token) => indexes.FindAsync(client, Locks.Documents.Path, token), cancellationToken)
             is not { } index
         )
         {
-            return await Locks.Queues.ReadNamesAsync(cancellationToken);
+            return await Locks.Documents.ReadNamesAsync(cancellationToken);
         }
 
         await _turn.WaitAsync(cancellationToken);
@@ -59,7 +59,7 @@ internal sealed class ContendedLocks(LeaseStore leaseStore, DirectoryIndexes ind
     private async Task RemoveUncontendedAsync(string[] names, CancellationToken cancellationToken)
     {
         var batch = new ReadBatch();
-        Array.ForEach(names, name => batch.GetData(Locks.Queues.PathOf(name)));
+        Array.ForEach(names, name => batch.GetData(Locks.Documents.PathOf(name)));
 
         // Sync before reading. The index learns of changes through another session, whose server may be ahead of ours. A stale read could
         // show no waiters, and the lock would then not be read again until its next change.

@@ -36,7 +36,7 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
     private Task<(List<WaitEdge> Edges, bool IsTruncated)>? _latest;
     private long _usedUntil;
 
-    private DocumentDirectory<LeaseDocument?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Queues;
+    private DocumentDirectory<LeaseDocument?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Documents;
 
     /// <summary>Reads the wait-for graph of the selected locks. It includes every wait that lasts for the whole call.</summary>
     /// <exception cref="StoreUnavailableException">The read timed out.</exception>

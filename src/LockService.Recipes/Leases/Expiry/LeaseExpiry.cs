@@ -15,7 +15,7 @@ namespace LockService.Recipes.Leases.Expiry;
 internal sealed class LeaseExpiry(
     LeaseStore leaseStore,
     LeaseTerminator terminator,
-    QueueRecovery recovery,
+    WaiterRecovery recovery,
     LeaseBindingsReader bindings,
     CommitPipelines pipelines
 ) : IExpiryHandler

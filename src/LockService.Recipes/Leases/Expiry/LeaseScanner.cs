@@ -14,7 +14,7 @@ namespace LockService.Recipes.Leases.Expiry;
 internal sealed class LeaseScanner(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
-    QueueRecovery recovery,
+    WaiterRecovery recovery,
     StoreReader store,
     CommitPipelines pipelines,
     InstanceLiveness liveness
@@ -24,7 +24,7 @@ internal sealed class LeaseScanner(
 
     internal async Task ScanQueuesAsync(LeaseKind kind, IEnumerable<string> nodes, SweepErrors errors, CancellationToken cancellationToken)
     {
-        DocumentDirectory<LeaseDocument?, bool> directory = leaseStore.Of(kind).Queues;
+        DocumentDirectory<LeaseDocument?, bool> directory = leaseStore.Of(kind).Documents;
         IReadOnlySet<string>? sessions = null;
         await foreach (var batch in directory.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
         {

@@ -121,7 +121,7 @@ internal sealed class Renewer(
     }
 
     private DocumentParticipant<LeaseDocument?, bool> EnlistQueue(Lease lease) =>
-        leaseStore.Of(lease.Resource.Kind).Queues.Enlist(lease.Resource.Name);
+        leaseStore.Of(lease.Resource.Kind).Documents.Enlist(lease.Resource.Name);
 
     /// <summary>Renews the lease, applies the change to the queue, and raises the TTL that the queue lists if necessary.</summary>
     private async Task<LockGrant?> RunWithQueueAsync(

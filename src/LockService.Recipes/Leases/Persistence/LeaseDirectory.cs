@@ -19,13 +19,13 @@ namespace LockService.Recipes.Leases.Persistence;
 internal sealed class LeaseDirectory(
     string root,
     LeaseKind kind,
-    DocumentDirectory<LeaseDocument?, bool> queues,
+    DocumentDirectory<LeaseDocument?, bool> documents,
     LeaseContentPolicy content
 )
 {
     internal LeaseKind Kind => kind;
 
-    internal DocumentDirectory<LeaseDocument?, bool> Queues => queues;
+    internal DocumentDirectory<LeaseDocument?, bool> Documents => documents;
 
     internal LeaseResource this[string name]
     {
@@ -38,7 +38,7 @@ internal sealed class LeaseDirectory(
 
     /// <summary>Reads a queue, without the waiters that are known to be dead. Linearizable.</summary>
     internal async Task<LeaseDocument> ReadAsync(string name, CancellationToken cancellationToken) =>
-        content.Refresh((await Queues.GetAsync(name, cancellationToken)).Content) ?? LeaseDocument.Empty;
+        content.Refresh((await Documents.GetAsync(name, cancellationToken)).Content) ?? LeaseDocument.Empty;
 
     /// <summary>Parses a resource's znode. A missing or unreadable znode yields the empty queue.</summary>
     internal LeaseDocument Parse(NodeData? node) =>

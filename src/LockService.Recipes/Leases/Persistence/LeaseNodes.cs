@@ -21,7 +21,7 @@ internal sealed class LeaseNodes(
     LeaseObserver observer,
     ConflictFindings findings,
     LeaseMetrics metrics,
-    Lazy<QueueRecovery> recovery,
+    Lazy<WaiterRecovery> recovery,
     InstanceLifetime lifetime,
     CoordinationOptions options
 ) : ICommitListener<LeaseDocument?>

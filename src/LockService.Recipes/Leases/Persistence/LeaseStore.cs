@@ -16,7 +16,7 @@ internal sealed class LeaseStore
         LeaseContentPolicy content,
         LeaseNodes nodes,
         LeaseStorage storage,
-        DocumentDirectoryFactory directories,
+        DocumentDirectories directories,
         TransactionRunner transactions,
         CoordinationOptions options
     )
@@ -38,7 +38,7 @@ internal sealed class LeaseStore
                 CommitListener = nodes,
                 ReadAtOnce = 100,
             };
-            _byFolder.Add(kind.Folder, new LeaseDirectory(options.Root, kind, directories.Create(documents), content));
+            _byFolder.Add(kind.Folder, new LeaseDirectory(options.Root, kind, directories.GetOrAdd(documents), content));
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class LeaseStore
         Task.WhenAll(resources.Select(resource => Of(resource.Kind).ReadAsync(resource.Name, cancellationToken)));
 
     /// <summary>Changes queues atomically, for a decision that has no outcome besides the next queues.</summary>
-    internal async Task<QueueChange> ChangeAsync(
+    internal async Task<LeaseChange> ChangeAsync(
         IReadOnlyList<LeaseResource> resources,
         Func<LeaseDocument[], LeaseDocument[]> decide,
         Deadline deadline
@@ -85,14 +85,14 @@ internal sealed class LeaseStore
 
         LeaseResource resource = resources[0];
         var change = new DocumentChange<LeaseDocument?, bool>(Decide, endsWrite: false, deadline, record) { MayBeDelayed = mayBeDelayed };
-        DocumentResult<bool> written = await Of(resource.Kind).Queues.ChangeAsync(resource.Name, change, CancellationToken.None);
+        DocumentResult<bool> written = await Of(resource.Kind).Documents.ChangeAsync(resource.Name, change, CancellationToken.None);
         return (LeaseDecision<TOutcome>)written.Details!;
 
         Decision<LeaseDocument?, bool> Decide(DocumentNode<LeaseDocument?> current)
         {
             LeaseDocument[] before = [current.Content ?? LeaseDocument.Empty];
             (TOutcome outcome, LeaseDocument[] after) = decide(before);
-            var decision = new LeaseDecision<TOutcome>(outcome, new QueueChange(before, after));
+            var decision = new LeaseDecision<TOutcome>(outcome, new LeaseChange(before, after));
             return Replace(current, after[0], record) with { Details = decision };
         }
     }
@@ -118,8 +118,8 @@ internal sealed class LeaseStore
     )
     {
         var change = new DocumentChange<LeaseDocument?, bool>(Decide, endsWrite, deadline, record);
-        DocumentResult<bool> written = await Of(resource.Kind).Queues.ChangeAsync(resource.Name, change, cancellationToken);
-        var decided = (QueueChange)written.Details!;
+        DocumentResult<bool> written = await Of(resource.Kind).Documents.ChangeAsync(resource.Name, change, cancellationToken);
+        var decided = (LeaseChange)written.Details!;
         return (decided.Before[0], written.IsEffective ? decided.After[0] : null, written.Zxid);
 
         Decision<LeaseDocument?, bool> Decide(DocumentNode<LeaseDocument?> current)
@@ -127,7 +127,7 @@ internal sealed class LeaseStore
             LeaseDocument before = current.Content ?? LeaseDocument.Empty;
             LeaseDocument? after = decide(before);
             Decision<LeaseDocument?, bool> decision = after is null ? new(false, current.Content, false) : new(true, after, true);
-            return decision with { Details = new QueueChange([before], [after ?? before]) };
+            return decision with { Details = new LeaseChange([before], [after ?? before]) };
         }
     }
 
@@ -140,7 +140,7 @@ internal sealed class LeaseStore
     {
         DocumentParticipant<LeaseDocument?, bool>[] parts =
         [
-            .. resources.Select(resource => Of(resource.Kind).Queues.Enlist(resource.Name)),
+            .. resources.Select(resource => Of(resource.Kind).Documents.Enlist(resource.Name)),
         ];
         return (await _transactions.RunAsync(parts, Decide, (write, _) => record?.AddTo(write, "true"u8), deadline)).Outcome;
 
@@ -154,7 +154,7 @@ internal sealed class LeaseStore
                 isChanged |= parts[i].Apply(current => Replace(current, after[i], record)).IsEffective;
             }
 
-            return (isChanged, new LeaseDecision<TOutcome>(outcome, new QueueChange(before, after)));
+            return (isChanged, new LeaseDecision<TOutcome>(outcome, new LeaseChange(before, after)));
         }
     }
 
@@ -172,9 +172,9 @@ internal sealed class LeaseStore
 }
 
 /// <summary>The outcome that a decision returned to its caller, and the decision's change to the queues.</summary>
-internal sealed record LeaseDecision<TOutcome>(TOutcome Outcome, QueueChange Change);
+internal sealed record LeaseDecision<TOutcome>(TOutcome Outcome, LeaseChange Change);
 
 /// <summary>A committed decision about the queues of one or several resources.</summary>
 /// <param name="Before">The queues that the decision saw.</param>
 /// <param name="After">The queues that the decision produced. A later change in the same write may have changed them again.</param>
-internal readonly record struct QueueChange(LeaseDocument[] Before, LeaseDocument[] After);
+internal readonly record struct LeaseChange(LeaseDocument[] Before, LeaseDocument[] After);

@@ -26,7 +26,7 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
         {
             Page<(string Name, DocumentNode<LeaseDocument?> Document)> page = await leaseStore
                 .Of(kind)
-                .Queues.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellationToken);
+                .Documents.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellationToken);
             held.AddRange(
                 await leaseReader.DescribeAsync(
                     [

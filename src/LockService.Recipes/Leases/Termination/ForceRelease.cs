@@ -65,7 +65,7 @@ internal sealed partial class ForceRelease(
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, Deadline deadline)
     {
         LeaseDirectory directory = leaseStore.Of(resource.Kind);
-        LeaseDocument queue = await directory.Queues.ReplacingUnreadableAsync(resource.Name, () =>
+        LeaseDocument queue = await directory.Documents.ReplacingUnreadableAsync(resource.Name, () =>
             directory.ReadAsync(resource.Name, CancellationToken.None)
         );
         return await ReadLeasesAsync(resource, queue, deadline);

@@ -58,7 +58,7 @@ internal static class Admission
             next[i] = entered.Advance();
             if (request.MayWait && ExceedsCapacity(request, queues[i], entered) && !next[i].IsReadyFor(request.Node))
             {
-                return (WaiterEvent.QueueFull, queues);
+                return (WaiterEvent.TooManyWaiters, queues);
             }
         }
 

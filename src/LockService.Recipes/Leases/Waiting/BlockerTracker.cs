@@ -11,7 +11,7 @@ internal sealed class BlockerTracker(
     LeaseZnodeReader znodes,
     LocalWaiters localWaiters,
     LeaseObserver observer,
-    QueueRecovery recovery
+    WaiterRecovery recovery
 )
 {
     internal static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);

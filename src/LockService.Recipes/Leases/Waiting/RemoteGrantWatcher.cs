@@ -150,7 +150,7 @@ internal sealed class WaiterReads(
             foreach ((LeaseResource resource, NodeData? node) in waiter.Request.Resources.Zip(nodes))
             {
                 waiter.NotifyFrom(
-                    leaseStore.Of(resource.Kind).Queues.UpdateCache(resource.Name, node) ?? LeaseDocument.Empty,
+                    leaseStore.Of(resource.Kind).Documents.UpdateCache(resource.Name, node) ?? LeaseDocument.Empty,
                     pipelines.SendTimes
                 );
             }

@@ -40,7 +40,7 @@ internal static class WaiterStateMachine
             (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Task: WaiterTask.TrackHolders),
             (WaiterState.Joining, WaiterEvent.Contended) => new(WaiterState.Joining),
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
-            (WaiterState.Joining, WaiterEvent.QueueFull) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
+            (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
             (WaiterState.Joining, WaiterEvent.ConversionConflict) => new(WaiterState.Done, WaiterResponse.ConversionConflict),
             (WaiterState.Joining, WaiterEvent.NotApplied) => new(WaiterState.Done, WaiterResponse.Failure),
             (WaiterState.Joining, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, context),
@@ -185,7 +185,7 @@ internal enum WaiterEvent
     Rejected,
 
     /// <summary>A queue has reached <see cref="LeaseDocument.MaxWaiters"/> or <see cref="LeaseDocument.MaxBytes"/>.</summary>
-    QueueFull,
+    TooManyWaiters,
 
     /// <summary>Another shared holder is already waiting to convert its lease. Waiting as well would be a deadlock.</summary>
     ConversionConflict,

@@ -67,9 +67,9 @@ internal sealed class WaiterWrites(
         string session = await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline());
         WaiterEvent outcome = await AdmitAsync(acquisition, session, mayDelay: false);
 
-        // Rejected or QueueFull means that the waiter was removed from a queue and could not join it again. Report the waiter as dropped,
-        // so that it leaves its other queues too.
-        return outcome is WaiterEvent.Rejected or WaiterEvent.QueueFull ? WaiterEvent.Dropped : outcome;
+        // Rejected or TooManyWaiters means that the waiter was removed from a queue and could not join it again. Report the waiter as
+        // dropped, so that it leaves its other queues too.
+        return outcome is WaiterEvent.Rejected or WaiterEvent.TooManyWaiters ? WaiterEvent.Dropped : outcome;
     }
 
     internal async Task<WaiterEvent> WithdrawAsync(Acquisition acquisition)
@@ -93,7 +93,7 @@ internal sealed class WaiterWrites(
         acquisition.Waiter.Detach();
         try
         {
-            QueueChange change = await PublishPauseAsync(acquisition).MayBeAbandoned().WaitAsync(drainDeadline.Token);
+            LeaseChange change = await PublishPauseAsync(acquisition).MayBeAbandoned().WaitAsync(drainDeadline.Token);
             return HasLease(acquisition, change.Before) ? WaiterEvent.Granted : WaiterEvent.Completed;
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
@@ -125,7 +125,7 @@ internal sealed class WaiterWrites(
             await PublishPauseAsync(acquisition);
         }
 
-        QueueChange change = await ChangeAsync(acquisition, queues => AdvanceChanged(queues, Leave(queues)));
+        LeaseChange change = await ChangeAsync(acquisition, queues => AdvanceChanged(queues, Leave(queues)));
         if (state != WaiterState.GivingBack && HasLease(acquisition, change.Before))
         {
             // The lease stays in place, so that a retry with the same idempotency key can return it. If no retry comes, it must expire. A
@@ -147,14 +147,14 @@ internal sealed class WaiterWrites(
     }
 
     /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the queues.</summary>
-    internal Task<QueueChange> PublishPauseAsync(Acquisition acquisition) =>
+    internal Task<LeaseChange> PublishPauseAsync(Acquisition acquisition) =>
         ChangeAsync(acquisition, queues =>
             AdvanceChanged(queues, Admission.Pause(acquisition.Request.Node, queues, acquisition.Waiter.IsPaused))
         );
 
     private async Task<WaiterEvent> AdmitAsync(Acquisition acquisition, string session, bool mayDelay)
     {
-        (WaiterEvent outcome, QueueChange change) = await leaseStore.ChangeAsync(
+        (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAsync(
             acquisition.Request.Resources,
             queues => Admission.Decide(acquisition.Waiter, queues, session),
             pipelines.NewDeadline(),
@@ -174,7 +174,7 @@ internal sealed class WaiterWrites(
     private static LeaseDocument[] AdvanceChanged(LeaseDocument[] before, IEnumerable<LeaseDocument> after) =>
         [.. before.Zip(after, (old, next) => ReferenceEquals(old, next) ? old : next.Advance())];
 
-    private Task<QueueChange> ChangeAsync(Acquisition acquisition, Func<LeaseDocument[], LeaseDocument[]> decide) =>
+    private Task<LeaseChange> ChangeAsync(Acquisition acquisition, Func<LeaseDocument[], LeaseDocument[]> decide) =>
         leaseStore.ChangeAsync(acquisition.Request.Resources, decide, pipelines.NewDeadline());
 
     /// <summary>

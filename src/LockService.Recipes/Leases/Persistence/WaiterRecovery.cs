@@ -7,7 +7,7 @@ using LockService.Recipes.Store.Instances;
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>Removes the waiters of dead instances from a queue, and grants the leases that can be granted. Thread-safe.</summary>
-internal sealed class QueueRecovery(
+internal sealed class WaiterRecovery(
     LeaseStore leaseStore,
     ParkedWaiters parked,
     InstanceLiveness liveness,

@@ -7,7 +7,7 @@ namespace LockService.Recipes.Engine.Documents;
 
 /// <summary>Keeps this instance's one <see cref="DocumentDirectory{T, TOutcome}"/> for each kind of document. Thread-safe.</summary>
 /// <remarks>A second directory for a kind would have its own writers, whose writes would conflict with those of the first.</remarks>
-internal sealed class DocumentDirectoryFactory(
+internal sealed class DocumentDirectories(
     DocumentReader reader,
     DocumentCleanup cleanup,
     IdempotentRequests idempotency,
@@ -19,7 +19,7 @@ internal sealed class DocumentDirectoryFactory(
     private readonly ConcurrentDictionary<string, object> _byKind = new();
 
     /// <summary>Returns the kind's directory. Kinds are identified by their names.</summary>
-    internal DocumentDirectory<T, TOutcome> Create<T, TOutcome>(DocumentKind<T, TOutcome> kind) =>
+    internal DocumentDirectory<T, TOutcome> GetOrAdd<T, TOutcome>(DocumentKind<T, TOutcome> kind) =>
         (DocumentDirectory<T, TOutcome>)
             _byKind.GetOrAdd(kind.Name, _ => new DocumentDirectory<T, TOutcome>(
                 kind,
