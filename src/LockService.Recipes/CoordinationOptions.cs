@@ -32,8 +32,8 @@ public sealed record CoordinationOptions
 
     /// <summary>
     /// The credentials for ZooKeeper, in addition to any client certificate. By default there are none, and znodes are open to every
-    /// client. With credentials, only that user can access the znodes, so all instances and all native clients of bridged locks must use
-    /// the same user.
+    /// client. With credentials, only that user can access the znodes, so all instances, and the Curator and kazoo clients of
+    /// bridged locks, must use the same user.
     /// </summary>
     public CredentialOptions Credentials { get; init; } = new();
 

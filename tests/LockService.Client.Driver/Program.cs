@@ -16,7 +16,7 @@ while (await Console.In.ReadLineAsync() is { } line)
     JsonObject result;
     try
     {
-        result = await PlayAsync(step, (string?)step["name"] ?? (string?)step["key"] ?? "", cancellation.Token);
+        result = await RunStepAsync(step, (string?)step["name"] ?? (string?)step["key"] ?? "", cancellation.Token);
     }
     catch (LockServiceException e)
     {
@@ -32,7 +32,7 @@ while (await Console.In.ReadLineAsync() is { } line)
     Console.WriteLine(result.ToJsonString());
 }
 
-async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken stop)
+async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationToken stop)
 {
     (TimeSpan ttl, TimeSpan wait) = (Time("ttlMs", 30_000), step["waitForever"] is null ? Time("waitMs", 0) : Timeout.InfiniteTimeSpan);
     switch ((string?)step["do"])

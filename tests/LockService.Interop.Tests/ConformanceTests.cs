@@ -12,21 +12,21 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
     {
         // The scenarios mostly wait for timers, so the two runs overlap well.
         string[] driver = ["env", "PYTHONPATH=python/src", "/usr/bin/python3", "python/tests/driver.py"];
-        return Task.WhenAll(service.PlayAsync(driver), service.PlayAsync([.. driver, "--asyncio"]));
+        return Task.WhenAll(service.RunScenariosAsync(driver), service.RunScenariosAsync([.. driver, "--asyncio"]));
     }
 
     [Fact]
     public async Task The_TypeScript_client_passes_the_suite()
     {
         await TypeScriptClientTests.Compiled;
-        await service.PlayAsync("node", "typescript/test/dist/driver.js");
+        await service.RunScenariosAsync("node", "typescript/test/dist/driver.js");
     }
 
     [Fact]
     public async Task The_Go_client_passes_the_suite()
     {
         await GoClientTests.RunAsync("go", "build", "-o", "driver", "./internal/driver");
-        await service.PlayAsync("go/driver");
+        await service.RunScenariosAsync("go/driver");
     }
 
     /// <summary>Runs four scenarios at a time, so that starting JVMs do not starve the drivers that are already running.</summary>
@@ -44,7 +44,15 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
             "-Xprefer:source",
             "java/src/test/java/lockservice/Driver.java"
         );
-        await service.PlayAsync("--lanes", "4", "java", "-XX:TieredStopAtLevel=1", "-cp", $"java/driver:{Jackson}", "lockservice.Driver");
+        await service.RunScenariosAsync(
+            "--lanes",
+            "4",
+            "java",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            $"java/driver:{Jackson}",
+            "lockservice.Driver"
+        );
     }
 
     /// <summary>
@@ -53,7 +61,7 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
     /// </summary>
     [Fact]
     public Task The_NET_client_passes_the_suite() =>
-        service.PlayAsync("--lanes", "3", "dotnet", Path.Combine(AppContext.BaseDirectory, "LockService.Client.Driver.dll"));
+        service.RunScenariosAsync("--lanes", "3", "dotnet", Path.Combine(AppContext.BaseDirectory, "LockService.Client.Driver.dll"));
 }
 
 /// <summary>The real service for the scenarios that can use one.</summary>
@@ -109,6 +117,6 @@ public sealed class ConformanceService : IAsyncLifetime
 
     /// <summary>Runs all scenarios against a client.</summary>
     /// <param name="driver">The command that starts the client's driver, optionally preceded by options for the runner.</param>
-    internal Task PlayAsync(params string[] driver) =>
+    internal Task RunScenariosAsync(params string[] driver) =>
         Tool.RunAsync("/usr/bin/python3", ["conformance/run.py", "--service", Url, .. driver]);
 }

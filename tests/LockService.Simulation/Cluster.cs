@@ -137,7 +137,7 @@ internal sealed class Cluster
     /// <summary>Starts an instance in slot <paramref name="place"/>, unless the instance there is still running.</summary>
     internal void Start(int place)
     {
-        if (Instances[place] is { IsEnding: false, Machine.IsAlive: true })
+        if (Instances[place] is { IsShuttingDown: false, Machine.IsAlive: true })
         {
             return;
         }

@@ -110,7 +110,7 @@ internal sealed class History
         await SettleAsync();
         await Task.WhenAll(
             _cluster
-                .Started.Where(instance => instance is { IsEnding: false, Machine.IsAlive: true })
+                .Started.Where(instance => instance is { IsShuttingDown: false, Machine.IsAlive: true })
                 .Select(instance => instance.ShutDownAsync())
         );
 

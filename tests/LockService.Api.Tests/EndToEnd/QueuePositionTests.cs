@@ -22,9 +22,9 @@ public sealed class QueuePositionTests() : InProcessClusterTests(2, "--LockServi
         string path = $"/v1/{folder}/kept/{verb}";
         string held = (await Cluster.Two.PostAsync(path, With(body, "ttlMs", 600_000))).Expect(200).Text("leaseId");
         using TcpClient broken = await AskAsync(path, With(body, "waitMs", 60_000), "k");
-        string place = await PlaceAsync(folder, 1);
+        string original = await WaitForWaitersAsync(folder, 1);
         Task<Answer> behind = Cluster.Two.PostAsync(path, With(body, "waitMs", 60_000));
-        await PlaceAsync(folder, 2);
+        await WaitForWaitersAsync(folder, 2);
 
         broken.Close();
         Task<Answer> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(
@@ -33,7 +33,7 @@ public sealed class QueuePositionTests() : InProcessClusterTests(2, "--LockServi
             ("Idempotency-Key", "k")
         );
         await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
-            await QueueAsync(folder) is [{ IsPaused: false } first, _] && first.Node != place
+            await QueueAsync(folder) is [{ IsPaused: false } first, _] && first.Node != original
         );
         await ReleaseAsync(folder, held);
 
@@ -49,17 +49,17 @@ public sealed class QueuePositionTests() : InProcessClusterTests(2, "--LockServi
         const string Path = "/v1/locks/kept/acquire";
         string held = (await Cluster.Two.PostAsync(Path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
         using TcpClient keyed = await AskAsync(Path, With("{}", "waitMs", 60_000), "k");
-        string place = await PlaceAsync("locks", 1);
+        string original = await WaitForWaitersAsync("locks", 1);
         using TcpClient unkeyed = await AskAsync(Path, With("{}", "waitMs", 60_000), key: null);
-        await PlaceAsync("locks", 2);
+        await WaitForWaitersAsync("locks", 2);
         Task<Answer> behind = Cluster.Two.PostAsync(Path, new { waitMs = 60_000, ttlMs = 600_000 });
-        await PlaceAsync("locks", 3);
+        await WaitForWaitersAsync("locks", 3);
 
         keyed.Close();
         await Eventually.TrueAsync("the waiter is parked", async () => await QueueAsync("locks") is [{ IsPaused: true }, _, _]);
         unkeyed.Close();
         await Eventually.TrueAsync("the other waiter has left the queue", async () =>
-            await QueueAsync("locks") is [{ IsPaused: true } first, _] && first.Node == place
+            await QueueAsync("locks") is [{ IsPaused: true } first, _] && first.Node == original
         );
         await ReleaseAsync("locks", held);
 
@@ -81,15 +81,15 @@ public sealed class QueuePositionTests() : InProcessClusterTests(2, "--LockServi
         );
         await stopping.ReadyAsync();
         Task<Answer> cut = new Caller(stopping.Http).PostAsync(Path, Body, ("Idempotency-Key", "k"));
-        string place = await PlaceAsync("locks", 1);
+        string original = await WaitForWaitersAsync("locks", 1);
         Task<Answer> behind = Cluster.Two.PostAsync(Path, new { waitMs = 120_000 });
-        await PlaceAsync("locks", 2);
+        await WaitForWaitersAsync("locks", 2);
 
         await stopping.TerminateAsync();
         (await Eventually.CompletesAsync("the waiter gets an error", cut)).ExpectProblem(503, "draining");
         Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(Path, Body, ("Idempotency-Key", "k"));
         await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
-            await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != place
+            await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != original
         );
         await ReleaseAsync("locks", held);
 
@@ -118,13 +118,15 @@ public sealed class QueuePositionTests() : InProcessClusterTests(2, "--LockServi
         (await Cluster.Two.PostAsync($"/v1/{folder}/kept/{(folder == "elections" ? "resign" : "release")}", new { leaseId })).Expect(204);
 
     /// <summary>Waits until the queue has the given length, and returns the last waiter's znode name.</summary>
-    private async Task<string> PlaceAsync(string folder, int length)
+    private async Task<string> WaitForWaitersAsync(string folder, int length)
     {
-        string place = "";
+        IReadOnlyList<(string Node, bool IsPaused)> queue = [];
         await Eventually.TrueAsync($"the queue has {length} waiters", async () =>
-            await QueueAsync(folder) is { } queue && queue.Count == length && (place = queue[^1].Node) is not null
-        );
-        return place;
+        {
+            queue = await QueueAsync(folder);
+            return queue.Count == length;
+        });
+        return queue[^1].Node;
     }
 
     /// <summary>Reads the waiters directly from ZooKeeper, because the API does not show which of them are disconnected.</summary>

@@ -29,7 +29,7 @@ public sealed class LeaseDocumentTests
     [Theory]
     [MemberData(nameof(Wishes))]
     public void Invariants_hold_in_every_event_order(int a, int b, int c, string priorities) =>
-        PlayEveryOrder(a, b, c, priorities, explored: []);
+        CheckEveryOrder(a, b, c, priorities, explored: []);
 
     /// <summary>
     /// Tries every ordering of the clients' events without skipping any. This also covers the queue's in-memory fields, which can differ
@@ -39,7 +39,7 @@ public sealed class LeaseDocumentTests
     [Trait("Category", "Long")]
     [MemberData(nameof(Wishes))]
     public void Invariants_hold_in_every_event_order_without_state_pruning(int a, int b, int c, string priorities) =>
-        PlayEveryOrder(a, b, c, priorities, explored: null);
+        CheckEveryOrder(a, b, c, priorities, explored: null);
 
     [Fact]
     public void Multilock_waiter_at_the_front_reserves_the_lock_against_later_requests()
@@ -188,17 +188,17 @@ public sealed class LeaseDocumentTests
         Assert.Null(LeaseDocument.Parse("something else"u8.ToArray()));
     }
 
-    private static void PlayEveryOrder(int a, int b, int c, string priorities, Dictionary<string, int>? explored)
+    private static void CheckEveryOrder(int a, int b, int c, string priorities, Dictionary<string, int>? explored)
     {
         Waiter[] callers = [.. ((int[])[a, b, c]).Select((wish, i) => Newcomer($"{i}", wish) with { Priority = priorities[i] - '0' })];
         LeaseDocument start = a > 0 ? new LeaseDocument { Limit = new PermitLimit(2, Members: null, IsSet: true) } : LeaseDocument.Empty;
 
         // The number of interleavings of 3 clients with 4 steps each.
-        Assert.Equal(34_650, Play(start, new Step[Callers], [], callers, explored));
+        Assert.Equal(34_650, Explore(start, new Step[Callers], [], callers, explored));
     }
 
-    /// <summary>Plays the remaining steps in every order and returns the number of orders.</summary>
-    private static int Play(LeaseDocument queue, Step[] steps, List<string> came, Waiter[] callers, Dictionary<string, int>? explored)
+    /// <summary>Runs the remaining steps in every order and returns the number of orders.</summary>
+    private static int Explore(LeaseDocument queue, Step[] steps, List<string> came, Waiter[] callers, Dictionary<string, int>? explored)
     {
         string state = explored is null
             ? ""
@@ -233,7 +233,7 @@ public sealed class LeaseDocumentTests
             ).Advance();
             List<string> order = next[caller] == Step.Here ? [.. came, node] : came;
             AssertRules(queue, after, order);
-            ends += Play(after, next, order, callers, explored);
+            ends += Explore(after, next, order, callers, explored);
         }
 
         if (isOver)

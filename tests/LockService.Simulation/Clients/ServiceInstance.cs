@@ -22,7 +22,7 @@ internal sealed class ServiceInstance(Machine machine, Coordination coordination
     internal bool IsListening { get; private set; } = true;
 
     /// <summary>Whether its graceful shutdown has begun.</summary>
-    internal bool IsEnding { get; private set; }
+    internal bool IsShuttingDown { get; private set; }
 
     /// <summary>The number of requests in flight.</summary>
     internal int Serving { get; set; }
@@ -32,7 +32,7 @@ internal sealed class ServiceInstance(Machine machine, Coordination coordination
     /// </summary>
     internal async Task ShutDownAsync()
     {
-        IsEnding = true;
+        IsShuttingDown = true;
         coordination.Drain();
         await Task.Delay(s_drainDelay, machine.Clock);
         IsListening = false;

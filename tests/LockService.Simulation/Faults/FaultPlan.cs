@@ -135,7 +135,7 @@ internal sealed class FaultPlan
                 instance.Machine.Kill();
                 _cluster.Agenda.After(time, () => _cluster.Start(place));
                 break;
-            case FaultKind.ShutDown when instance is { Machine.IsAlive: true, IsEnding: false }:
+            case FaultKind.ShutDown when instance is { Machine.IsAlive: true, IsShuttingDown: false }:
                 Note(kind, place, time + TimeSpan.FromSeconds(10));
                 _ = ShutDownAsync(instance);
                 _cluster.Agenda.After(time, () => _cluster.Start(place));

@@ -3,18 +3,18 @@ using System.Text.Json.Nodes;
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Api.Tests.EndToEnd.Native;
+namespace LockService.Api.Tests.EndToEnd.Bridges;
 
 /// <summary>Interoperability between locks taken over HTTP and locks that Curator or kazoo take directly in ZooKeeper.</summary>
 [Trait("Category", "Integration")]
-public sealed class NativeLockTests(NativeClients clients) : IClassFixture<NativeClients>
+public sealed class BridgedLockTests(BridgedClients clients) : IClassFixture<BridgedClients>
 {
-    public static TheoryData<string> Libraries => [NativeClients.Curator, NativeClients.Mutex, NativeClients.Kazoo, NativeClients.Lock];
+    public static TheoryData<string> Libraries => [BridgedClients.Curator, BridgedClients.Mutex, BridgedClients.Kazoo, BridgedClients.Lock];
 
-    public static TheoryData<string> LibrariesWithReaders => [NativeClients.Curator, NativeClients.Kazoo];
+    public static TheoryData<string> LibrariesWithReaders => [BridgedClients.Curator, BridgedClients.Kazoo];
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task Native_and_HTTP_holders_exclude_each_other(string library)
+    public async Task Bridged_and_HTTP_holders_exclude_each_other(string library)
     {
         string name = $"{library}-contended";
         var witness = new ExclusionWitness();
@@ -33,7 +33,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
                     }
                 })
         );
-        Task native = Task.WhenAll(
+        Task bridged = Task.WhenAll(
             Enumerable
                 .Range(0, 3)
                 .Select(async contender =>
@@ -49,13 +49,13 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
                 })
         );
 
-        await Task.WhenAll(http, native);
+        await Task.WhenAll(http, bridged);
 
         Assert.Equal(90, witness.Entered);
     }
 
     [Theory, MemberData(nameof(LibrariesWithReaders))]
-    public async Task Readers_share_the_lock_and_writers_wait_for_both_native_and_HTTP_readers(string library)
+    public async Task Readers_share_the_lock_and_writers_wait_for_both_bridged_and_HTTP_readers(string library)
     {
         string name = $"{library}-shared";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: true));
@@ -69,27 +69,27 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
         await QueueIsAsync(name, 2);
         await clients[library].ReleaseAsync(0);
         await HoldersAreAsync(name, 1);
-        Assert.False(writer.IsCompleted, "the native writer has the lock beside a reader");
+        Assert.False(writer.IsCompleted, "the bridged writer has the lock beside a reader");
         await ReleaseAsync(1, name, reader);
 
-        Assert.True(await Eventually.CompletesAsync("the native writer is served", writer));
-        Assert.False(last.IsCompleted, "the writer over HTTP has the lock beside a native one");
+        Assert.True(await Eventually.CompletesAsync("the bridged writer is served", writer));
+        Assert.False(last.IsCompleted, "the writer over HTTP has the lock beside a bridged one");
         await clients[library].ReleaseAsync(1);
         await ReleaseAsync(0, name, await Eventually.CompletesAsync("the writer over HTTP is served", last));
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task Native_waiter_is_visible_and_gets_the_lock_when_the_lease_is_released(string library)
+    public async Task Bridged_waiter_is_visible_and_gets_the_lock_when_the_lease_is_released(string library)
     {
         string name = $"{library}-released";
         Answer grant = await AcquireAsync(0, name);
-        Task<bool> native = clients[library].AcquireAsync(0, PathOf(name), shared: false);
+        Task<bool> bridged = clients[library].AcquireAsync(0, PathOf(name), shared: false);
         string waiter = (string)(await QueueIsAsync(name, 1)).Json["waiters"]![0]!["owner"]!;
         Assert.NotEmpty(waiter);
 
         await ReleaseAsync(1, name, grant);
 
-        Assert.True(await Eventually.CompletesAsync("the native waiter is served", native));
+        Assert.True(await Eventually.CompletesAsync("the bridged waiter is served", bridged));
         JsonObject holder = Assert.Single((await clients.Cluster.One.GetAsync($"/v1/locks/{name}")).Json["holders"]!.AsArray())!.AsObject();
         Assert.Equal((waiter, "exclusive"), ((string)holder["owner"]!, (string)holder["mode"]!));
         Assert.True(holder.ContainsKey("remainingMs") && holder["remainingMs"] is null);
@@ -97,7 +97,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task Native_waiter_gets_the_lock_when_the_lease_expires(string library)
+    public async Task Bridged_waiter_gets_the_lock_when_the_lease_expires(string library)
     {
         string name = $"{library}-expired";
         Answer grant = await AcquireAsync(0, name, ttlMs: 1_000);
@@ -110,7 +110,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task HTTP_waiter_gets_the_lock_when_the_native_holder_releases_it(string library)
+    public async Task HTTP_waiter_gets_the_lock_when_the_bridged_holder_releases_it(string library)
     {
         string name = $"{library}-given";
         Assert.True(await clients[library].AcquireAsync(0, PathOf(name), shared: false));
@@ -123,10 +123,10 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     }
 
     [Theory, MemberData(nameof(Libraries))]
-    public async Task HTTP_waiter_gets_the_lock_when_the_native_holders_session_expires(string library)
+    public async Task HTTP_waiter_gets_the_lock_when_the_bridged_holders_session_expires(string library)
     {
         string name = $"{library}-died";
-        await using INativeClient dying = clients.StartNew(library);
+        await using IBridgedClient dying = clients.StartNew(library);
         Assert.True(await dying.AcquireAsync(0, PathOf(name), shared: false));
         Task<Answer> waiter = AcquireAsync(0, name);
         await QueueIsAsync(name, 1);
@@ -140,7 +140,7 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     /// By default, kazoo's <c>ReadLock</c> also waits for later writers, which would deadlock with a writer that waits for it.
     /// </summary>
     [Theory, MemberData(nameof(LibrariesWithReaders))]
-    public async Task A_native_reader_is_served_before_a_writer_that_came_after_it(string library)
+    public async Task A_bridged_reader_is_served_before_a_writer_that_came_after_it(string library)
     {
         string name = $"{library}-order";
         Answer first = await AcquireAsync(0, name);

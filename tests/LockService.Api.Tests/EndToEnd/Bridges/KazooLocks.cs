@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 using LockService.Testing;
 using LockService.ZooKeeper;
 
-namespace LockService.Api.Tests.EndToEnd.Native;
+namespace LockService.Api.Tests.EndToEnd.Bridges;
 
 /// <summary>
 /// kazoo's <c>Lock</c>, or its <c>WriteLock</c> and <c>ReadLock</c> configured to recognize Curator's znode names. Each contender is a
 /// separate process.
 /// </summary>
-internal sealed class KazooLocks(string zooKeeper, bool isPlain) : INativeClient
+internal sealed class KazooLocks(string zooKeeper, bool isPlain) : IBridgedClient
 {
     private readonly ConcurrentDictionary<int, Kazoo> _contenders = new();
 

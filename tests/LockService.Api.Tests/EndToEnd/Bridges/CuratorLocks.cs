@@ -3,10 +3,10 @@ using System.Diagnostics;
 using System.Globalization;
 using LockService.Testing;
 
-namespace LockService.Api.Tests.EndToEnd.Native;
+namespace LockService.Api.Tests.EndToEnd.Bridges;
 
 /// <summary>Curator's <c>InterProcessReadWriteLock</c> or <c>InterProcessMutex</c>, in a JVM that compiles its program when it starts.</summary>
-internal sealed class CuratorLocks : INativeClient
+internal sealed class CuratorLocks : IBridgedClient
 {
     private const string Directory = "/usr/share/java";
 

@@ -1,10 +1,10 @@
 using LockService.Testing;
 using Xunit;
 
-namespace LockService.Api.Tests.EndToEnd.Native;
+namespace LockService.Api.Tests.EndToEnd.Bridges;
 
 /// <summary>Two instances of the service and a client of each other library on one ZooKeeper.</summary>
-public sealed class NativeClients : IAsyncLifetime
+public sealed class BridgedClients : IAsyncLifetime
 {
     /// <summary>Curator's read/write lock.</summary>
     internal const string Curator = "Curator";
@@ -18,12 +18,12 @@ public sealed class NativeClients : IAsyncLifetime
     /// <summary>kazoo's <c>Lock</c> with its default settings.</summary>
     internal const string Lock = "lock";
 
-    private readonly Dictionary<string, INativeClient> _clients = [];
+    private readonly Dictionary<string, IBridgedClient> _clients = [];
 
     internal Cluster<InProcessService> Cluster { get; private set; } = null!;
 
     /// <summary>The library's client, shared by all tests of this fixture.</summary>
-    internal INativeClient this[string library] => _clients[library];
+    internal IBridgedClient this[string library] => _clients[library];
 
     public async Task InitializeAsync()
     {
@@ -42,7 +42,7 @@ public sealed class NativeClients : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (INativeClient client in _clients.Values)
+        foreach (IBridgedClient client in _clients.Values)
         {
             await client.DisposeAsync();
         }
@@ -51,7 +51,7 @@ public sealed class NativeClients : IAsyncLifetime
     }
 
     /// <summary>Starts a separate client that a test may kill.</summary>
-    internal INativeClient StartNew(string library) =>
+    internal IBridgedClient StartNew(string library) =>
         library is Curator or Mutex
             ? new CuratorLocks(Cluster.ZooKeeper.ConnectString, isMutex: library == Mutex)
             : new KazooLocks(Cluster.ZooKeeper.ConnectString, isPlain: library == Lock);

@@ -1,7 +1,7 @@
-namespace LockService.Api.Tests.EndToEnd.Native;
+namespace LockService.Api.Tests.EndToEnd.Bridges;
 
 /// <summary>Another library's locks, taken directly in ZooKeeper by numbered contenders.</summary>
-internal interface INativeClient : IAsyncDisposable
+internal interface IBridgedClient : IAsyncDisposable
 {
     /// <summary>Waits for the lock, up to 25 s.</summary>
     /// <returns>Whether the lock was acquired.</returns>
