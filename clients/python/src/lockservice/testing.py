@@ -91,7 +91,7 @@ def run_service(*command: str) -> Iterator[LocalService]:
 
 def fake_lease(fencing_token: int = 1) -> Lease:
     """Returns a lease that is held without a service. Call ``lease.lost.set()`` to simulate its loss."""
-    resource = mock.Mock(**{"_session.keeper.release": _release})
+    resource = mock.Mock(**{"_session.lease_manager.release": _release})
     resource.name = "fake"
     return Lease(resource, LeaseState("fake", fencing_token, 1, math.inf))
 

@@ -335,11 +335,11 @@ class AsyncClient:
         .. note:: Preview: this API may change in a minor release.
         """
         request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
-        keeper = self._session.keeper
-        with keeper.ending(keeper.find(_released_lease_ids([*then, *otherwise]))):
+        lease_manager = self._session.lease_manager
+        with lease_manager.ending(lease_manager.find(_released_lease_ids([*then, *otherwise]))):
             result = parse(models.TransactionResult, await self._session.send(request))
-            for lease in keeper.find(_released_lease_ids(then if result.succeeded else otherwise)):
-                keeper.forget(lease)
+            for lease in lease_manager.find(_released_lease_ids(then if result.succeeded else otherwise)):
+                lease_manager.forget(lease)
         return result
 
     async def locks(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.LockState]:

@@ -11,7 +11,7 @@ from .._callbacks import IncompleteCall
 from .._clock import Duration, now, to_ms, to_seconds
 from .._http.messages import json_request, keyed_request
 from .._json import parse
-from .._leases.keeper import MAX_MESSAGES_PER_REQUEST
+from .._leases.manager import MAX_MESSAGES_PER_REQUEST
 from .._leases.message import Message
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, ServiceError
@@ -38,8 +38,8 @@ class AsyncDeliveries:
         self._queue = queue
         self._lease = to_seconds("lease", lease)
         self._retry_delay = None if retry_delay is None else to_seconds("retry_delay", retry_delay)
-        self._keeper = queue._session.keeper
-        self._renewer = self._keeper.message_renewer(queue._path(), to_ms(self._lease))
+        self._lease_manager = queue._session.lease_manager
+        self._renewer = self._lease_manager.message_renewer(queue._path(), to_ms(self._lease))
         self._stopped_at = math.inf
         self._cancelled: set[Message] = set()
 
@@ -66,7 +66,7 @@ class AsyncDeliveries:
             self._queue._waiting_post("dequeue", body),
             wait,
             is_final=lambda result: bool(result["messages"]),
-            on_abandoned=functools.partial(self._keeper.undo_dequeue, self._queue._path()),
+            on_abandoned=functools.partial(self._lease_manager.undo_dequeue, self._queue._path()),
         )
         messages = [parse(Message, item) for item in response.json()["messages"]]
         # The response does not say when the leases began, so the client counts them from when it sent the request.
@@ -128,7 +128,7 @@ class AsyncDeliveries:
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""
         if self._stop_renewing(message):
-            self._keeper.return_messages(self._queue._path(), [message.lease_id])
+            self._lease_manager.return_messages(self._queue._path(), [message.lease_id])
 
     def _stop_renewing(self, message: Message) -> bool:
         self._renewer.remove(message._state)
@@ -144,7 +144,7 @@ class AsyncDeliveries:
         except LeaseLost:
             return [], now()
         except BaseException:
-            self._keeper.return_messages(self._queue._path(), lease_ids)
+            self._lease_manager.return_messages(self._queue._path(), lease_ids)
             raise
         lost = response.json()["lost"]
         return [message for message in messages if message.lease_id not in lost], response.sent_at

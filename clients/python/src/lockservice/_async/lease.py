@@ -97,7 +97,7 @@ class AsyncLease:
 
         It raises no service errors: if the service is unavailable, a warning is logged and the lease expires.
         """
-        await wait_for_cleanup(self._session.keeper.release(self._state))
+        await wait_for_cleanup(self._session.lease_manager.release(self._state))
 
     async def __aenter__(self: LeaseT) -> LeaseT:
         self._block.enter_context(interrupt_on_loss(self._state))
@@ -114,9 +114,9 @@ class AsyncLease:
     async def _end_with(self, request: Request) -> None:
         """Sends a request that ends the lease in another way than ``release``."""
         self._check_process()
-        with self._session.keeper.ending([self._state]):
+        with self._session.lease_manager.ending([self._state]):
             await self._session.send(request)
-            self._session.keeper.forget(self._state)
+            self._session.lease_manager.forget(self._state)
 
     def _check_process(self) -> None:
         if self._state.is_inherited:

@@ -14,7 +14,7 @@ from .._http.endpoints import Endpoints
 from .._http.messages import Request, Response, keyed_request, with_query
 from .._http.transport import AsyncTransport, OnAbandoned
 from .._json import parse
-from .._leases.keeper import LeaseKeeper
+from .._leases.manager import LeaseManager
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, OutcomeUnknown, ServiceError
 from ..models import Listing
@@ -40,7 +40,7 @@ class AsyncSession:
         self.endpoints = endpoints
         self._owner = owner
         self._retry_timeout = retry_timeout
-        self._by_process: dict[int, tuple[AsyncTransport, LeaseKeeper]] = {}
+        self._by_process: dict[int, tuple[AsyncTransport, LeaseManager]] = {}
 
     @property
     def owner(self) -> str:
@@ -51,7 +51,7 @@ class AsyncSession:
         return self._of_this_process()[0]
 
     @property
-    def keeper(self) -> LeaseKeeper:
+    def lease_manager(self) -> LeaseManager:
         return self._of_this_process()[1]
 
     async def send(self, request: Request) -> Any:
@@ -113,9 +113,9 @@ class AsyncSession:
         def build(seconds: float) -> Request:
             return keyed_request("POST", path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
-        keeper = self.keeper
+        lease_manager = self.lease_manager
         reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None
-        undo = functools.partial(keeper.undo_acquire, reopen_path)
+        undo = functools.partial(lease_manager.undo_acquire, reopen_path)
         remaining = wait or 0
         ends_at = now() + remaining
         while True:
@@ -129,10 +129,10 @@ class AsyncSession:
                     return grant, None
                 state = LeaseState.from_grant(grant, response.sent_at, path)
                 if state.is_held:
-                    keeper.keep(state)
+                    lease_manager.keep(state)
                     return grant, state
                 # The lease is too close to its expiry to use. Release it, so that it does not block the next request.
-                await wait_for_cleanup(keeper.release_unused(state, reopen_path))
+                await wait_for_cleanup(lease_manager.release_unused(state, reopen_path))
             if now() > ends_at + self._retry_timeout:
                 detail = "Every lease had almost expired by the time its response arrived. Use a longer ttl."
                 raise OutcomeUnknown({"code": "unreachable", "detail": detail})
@@ -143,12 +143,12 @@ class AsyncSession:
         try:
             await self.transport.close()
         finally:
-            cleanup = self.keeper.close()
+            cleanup = self.lease_manager.close()
         await wait_for_cleanup(cleanup)
 
-    def _of_this_process(self) -> tuple[AsyncTransport, LeaseKeeper]:
+    def _of_this_process(self) -> tuple[AsyncTransport, LeaseManager]:
         pid = os.getpid()
         if pid not in self._by_process:
             transport = AsyncTransport(self.endpoints, self._retry_timeout)
-            self._by_process.setdefault(pid, (transport, LeaseKeeper(self.endpoints, self._retry_timeout)))
+            self._by_process.setdefault(pid, (transport, LeaseManager(self.endpoints, self._retry_timeout)))
         return self._by_process[pid]

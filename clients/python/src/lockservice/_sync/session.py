@@ -15,7 +15,7 @@ from .._http.endpoints import Endpoints
 from .._http.messages import Request, Response, keyed_request, with_query
 from .._http.transport import Transport, OnAbandoned
 from .._json import parse
-from .._leases.keeper import LeaseKeeper
+from .._leases.manager import LeaseManager
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, OutcomeUnknown, ServiceError
 from ..models import Listing
@@ -41,7 +41,7 @@ class Session:
         self.endpoints = endpoints
         self._owner = owner
         self._retry_timeout = retry_timeout
-        self._by_process: dict[int, tuple[Transport, LeaseKeeper]] = {}
+        self._by_process: dict[int, tuple[Transport, LeaseManager]] = {}
 
     @property
     def owner(self) -> str:
@@ -52,7 +52,7 @@ class Session:
         return self._of_this_process()[0]
 
     @property
-    def keeper(self) -> LeaseKeeper:
+    def lease_manager(self) -> LeaseManager:
         return self._of_this_process()[1]
 
     def send(self, request: Request) -> Any:
@@ -114,9 +114,9 @@ class Session:
         def build(seconds: float) -> Request:
             return keyed_request("POST", path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
-        keeper = self.keeper
+        lease_manager = self.lease_manager
         reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None
-        undo = functools.partial(keeper.undo_acquire, reopen_path)
+        undo = functools.partial(lease_manager.undo_acquire, reopen_path)
         remaining = wait or 0
         ends_at = now() + remaining
         while True:
@@ -130,10 +130,10 @@ class Session:
                     return grant, None
                 state = LeaseState.from_grant(grant, response.sent_at, path)
                 if state.is_held:
-                    keeper.keep(state)
+                    lease_manager.keep(state)
                     return grant, state
                 # The lease is too close to its expiry to use. Release it, so that it does not block the next request.
-                wait_for_cleanup(keeper.release_unused(state, reopen_path))
+                wait_for_cleanup(lease_manager.release_unused(state, reopen_path))
             if now() > ends_at + self._retry_timeout:
                 detail = "Every lease had almost expired by the time its response arrived. Use a longer ttl."
                 raise OutcomeUnknown({"code": "unreachable", "detail": detail})
@@ -144,12 +144,12 @@ class Session:
         try:
             self.transport.close()
         finally:
-            cleanup = self.keeper.close()
+            cleanup = self.lease_manager.close()
         wait_for_cleanup(cleanup)
 
-    def _of_this_process(self) -> tuple[Transport, LeaseKeeper]:
+    def _of_this_process(self) -> tuple[Transport, LeaseManager]:
         pid = os.getpid()
         if pid not in self._by_process:
             transport = Transport(self.endpoints, self._retry_timeout)
-            self._by_process.setdefault(pid, (transport, LeaseKeeper(self.endpoints, self._retry_timeout)))
+            self._by_process.setdefault(pid, (transport, LeaseManager(self.endpoints, self._retry_timeout)))
         return self._by_process[pid]

@@ -30,7 +30,7 @@ The limit is short because an undo is optional: without it, the unused lease sim
 _WATCH_RETRY_DELAY = 300.0
 
 
-class LeaseKeeper:
+class LeaseManager:
     """Keeps a process's leases alive and ends them.
 
     Cleanup runs on a thread pool, so neither task cancellation nor ``KeyboardInterrupt`` can cut it short. The
