@@ -15,7 +15,7 @@ export function testFaults({ url }: Service): void {
     proxy.responsesToDrop = 2;
     const lease = await client.lock("lost-response");
     assert.equal(lease.isHeld, true);
-    assert.equal(new Set(proxy.requests.map((one) => one.key)).size, 1);
+    assert.equal(new Set(proxy.requests.map((request) => request.key)).size, 1);
     assert(proxy.requests.length >= 3);
     proxy.responsesToDrop = 2;
     assert.equal((await client.counters.increment("lost-response")).value, 1n);

@@ -75,7 +75,7 @@ export function testLocks({ url }: Service): void {
   test("acquireAll takes several locks, and convert upgrades a shared lock", async () => {
     await using client = new Client({ url });
     await using both = await client.locks.acquireAll(["b", { name: "a", mode: "shared" }]);
-    assert.deepEqual(both.grant.locks.map((one) => one.name).sort(), ["a", "b"]);
+    assert.deepEqual(both.grant.locks.map((lock) => lock.name).sort(), ["a", "b"]);
     await assert.rejects(client.lock("b"), LockHeld);
     await using shared = await client.lock("c", { mode: "shared" });
     const token = shared.fencingToken;

@@ -41,7 +41,7 @@ export function testPrimitives({ url }: Service): void {
     await using lease = await client.semaphores.acquire("gpus");
     assert.deepEqual(lease.grant.members, ["gpu-0"]);
     assert.deepEqual(
-      (await all(client.semaphores.list("gpus"))).map((one) => one.name),
+      (await all(client.semaphores.list("gpus"))).map((semaphore) => semaphore.name),
       ["gpus"],
     );
   });
@@ -65,12 +65,12 @@ export function testPrimitives({ url }: Service): void {
   test("a group assigns partitions to its members", async () => {
     const member = await client.groups.join("resizers", { data: { port: 1 } });
     assert.deepEqual(
-      (await client.groups.get("resizers", { members: 1, waitMs: 60_000 })).members.map((one) => one.member),
+      (await client.groups.get("resizers", { members: 1, waitMs: 60_000 })).members.map((joined) => joined.member),
       ["ann"],
     );
     const { assigned } = await client.groups.assignment(member, { partitions: 4 });
     assert.deepEqual(
-      assigned.map((one) => one.partition),
+      assigned.map((assignment) => assignment.partition),
       [0, 1, 2, 3],
     );
     await client.groups.remove("resizers", "ann", "a test");
@@ -106,7 +106,7 @@ export function testPrimitives({ url }: Service): void {
     await client.transaction({ then: ["shop/visitors", "shop/orders/1", "shop/orders/2"].map((counter) => ({ increment: { counter } })) });
     const level = client.counters.list("shop/", { delimiter: "/" });
     assert.deepEqual(
-      (await all(level)).map((one) => one.name),
+      (await all(level)).map((item) => item.name),
       ["shop/visitors"],
     );
     assert.deepEqual(level.prefixes, ["shop/orders/"]);

@@ -231,13 +231,13 @@ internal sealed class BodyPieces
             await _store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token), CancellationToken.None);
             foreach (WriteOperation.Create node in all.Operations.Cast<WriteOperation.Create>())
             {
-                var one = new AtomicWrite(pieces.Directory);
-                using (one.ChargeAs(QuotaClass.Prepaid))
+                var pieceWrite = new AtomicWrite(pieces.Directory);
+                using (pieceWrite.ChargeAs(QuotaClass.Prepaid))
                 {
-                    one.Create(node.Path, node.Data, node.Mode);
+                    pieceWrite.Create(node.Path, node.Data, node.Mode);
                 }
 
-                CommitResult written = await _pipelines.CommitAsync(one, CancellationToken.None);
+                CommitResult written = await _pipelines.CommitAsync(pieceWrite, CancellationToken.None);
                 if (!written.Committed)
                 {
                     throw new StoreUnavailableException($"ZooKeeper rejected the write of a chunk of the value: {written.Error}.");

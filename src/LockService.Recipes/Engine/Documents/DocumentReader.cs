@@ -70,7 +70,7 @@ internal sealed class DocumentReader(
                         names
                             .Chunk(Math.Min(page.ReadAtOnce, kind.ReadAtOnce))
                             .ToAsyncEnumerable()
-                            .SelectMany((some, stop) => ReadAsync(kind, client, some, page, stop)),
+                            .SelectMany((chunk, stop) => ReadAsync(kind, client, chunk, page, stop)),
                     item => item.Name,
                     token
                 ),
@@ -187,20 +187,20 @@ internal sealed class DocumentReader(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        foreach (string[] some in names.Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
+        foreach (string[] chunk in names.Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
         {
             ReadBatchResult read = await store.ReadAsync(
-                (client, token) => client.ReadAsync(BatchOf(kind, some), token),
+                (client, token) => client.ReadAsync(BatchOf(kind, chunk), token),
                 cancellationToken
             );
             foreach (
-                (int index, string name) in some.Index().Where(entry => read.Error(entry.Index) is not (ErrorCode.Ok or ErrorCode.NoNode))
+                (int index, string name) in chunk.Index().Where(entry => read.Error(entry.Index) is not (ErrorCode.Ok or ErrorCode.NoNode))
             )
             {
                 refused(name, read.Error(index));
             }
 
-            yield return Found(kind, some, read, withRemoved: false, page: null);
+            yield return Found(kind, chunk, read, withRemoved: false, page: null);
         }
     }
 

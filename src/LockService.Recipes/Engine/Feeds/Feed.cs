@@ -253,15 +253,15 @@ internal abstract class Feed<TEvent>(string directory) : IAsyncDisposable
     private async Task<IReadOnlyDictionary<string, NodeData>> ReadAsync(ZooKeeperClient client, BatchedReads reads, string[] names)
     {
         var read = new Dictionary<string, NodeData>();
-        foreach (string[] some in names.Chunk(MaxReports))
+        foreach (string[] chunk in names.Chunk(MaxReports))
         {
-            string[] paths = [.. some.Select(name => name.Length == 0 ? directory : $"{directory}/{name}")];
+            string[] paths = [.. chunk.Select(name => name.Length == 0 ? directory : $"{directory}/{name}")];
             NodeData?[] nodes = await reads.GetDataAsync(client, paths, latest: false, _loop.Stopping);
-            for (int i = 0; i < some.Length; i++)
+            for (int i = 0; i < chunk.Length; i++)
             {
                 if (nodes[i] is { } node)
                 {
-                    read.Add(some[i], node);
+                    read.Add(chunk[i], node);
                 }
             }
         }

@@ -124,7 +124,7 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
         var edges = new List<WaitEdge>();
         IReadOnlyList<string> names = await contended.FindAsync(cancellationToken);
         await foreach (
-            IEnumerable<(string Name, DocumentNode<LeaseDocument?> Document)> some in Locks.ReadAllAsync(
+            IEnumerable<(string Name, DocumentNode<LeaseDocument?> Document)> chunk in Locks.ReadAllAsync(
                 names.Where(name => ResourceName.IsValid(name) && isWanted(name)),
                 (_, _) => { },
                 cancellationToken
@@ -137,7 +137,7 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
             }
 
             DateTimeOffset now = clock.GetUtcNow();
-            edges.AddRange(some.SelectMany(entry => WaitEdge.Of(entry.Name, entry.Document.Content!, now)));
+            edges.AddRange(chunk.SelectMany(entry => WaitEdge.Of(entry.Name, entry.Document.Content!, now)));
         }
 
         return (edges, false);

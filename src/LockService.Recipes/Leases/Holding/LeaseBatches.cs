@@ -90,7 +90,7 @@ internal sealed class LeaseBatches(LeaseReader leaseReader, CoordinationOptions 
     private async Task<Dictionary<string, SeenLease>> FindAsync(IReadOnlyList<string> leaseIds, Deadline deadline)
     {
         Lease[] known = [.. leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>()];
-        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(some => leaseReader.FindAsync(some, deadline)));
-        return seen.SelectMany(some => some).OfType<SeenLease>().ToDictionary(found => found.Lease.Id);
+        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(chunk => leaseReader.FindAsync(chunk, deadline)));
+        return seen.SelectMany(chunk => chunk).OfType<SeenLease>().ToDictionary(found => found.Lease.Id);
     }
 }

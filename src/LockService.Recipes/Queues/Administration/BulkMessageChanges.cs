@@ -79,13 +79,13 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
                     .Where(message => wanted?.Contains(message.Name) != false)
                     .Select(message => new DeliveryTransition(message, next(message.Delivery?.Record)));
                 foreach (
-                    DeliveryTransition[] some in found
+                    DeliveryTransition[] chunk in found
                         .Take((int)Math.Min(SegmentName.Size, max - done - last.Length))
                         .Chunk(TransitionWriter.MaxPerWrite)
                 )
                 {
                     await MoveAsync(last);
-                    last = some;
+                    last = chunk;
                 }
             }
 
@@ -112,15 +112,15 @@ internal sealed class BulkMessageChanges(DeliveryWriter deliveries, TtlTimers tt
 
         // Commits a chunk in one write. After a conflict, commits each transition in a write of its own. Deletions are sent together, so
         // that they share round trips. Redriven messages must become ready oldest first, so they are sent one at a time.
-        async Task MoveAsync(DeliveryTransition[] some)
+        async Task MoveAsync(DeliveryTransition[] chunk)
         {
-            if (some.Length == 0 || await deliveries.TryCommitAsync(tree, some, cancellationToken))
+            if (chunk.Length == 0 || await deliveries.TryCommitAsync(tree, chunk, cancellationToken))
             {
-                done += some.Length;
+                done += chunk.Length;
                 return;
             }
 
-            foreach (DeliveryTransition[] together in some.Chunk(some[0].To is null ? some.Length : 1))
+            foreach (DeliveryTransition[] together in chunk.Chunk(chunk[0].To is null ? chunk.Length : 1))
             {
                 Task<bool>[] writes = [.. together.Select(move => deliveries.TryCommitAsync(tree, [move], cancellationToken))];
                 await ((Task)Task.WhenAll(writes)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -37,9 +37,9 @@ internal sealed class QueueListing(
                             .Chunk(page.ReadAtOnce)
                             .ToAsyncEnumerable()
                             .SelectMany(
-                                async (some, stop) =>
+                                async (chunk, stop) =>
                                     (
-                                        await Task.WhenAll(some.Select(name => ReadOrReportAsync(client, name, page, stop)))
+                                        await Task.WhenAll(chunk.Select(name => ReadOrReportAsync(client, name, page, stop)))
                                     ).OfType<QueueState>()
                             ),
                     queue => queue.Name,

@@ -98,11 +98,11 @@ internal sealed class BatchedReads(int bodiesAtOnce = 20)
         NodeData?[][] read = await Task.WhenAll(
             paths
                 .Chunk(bodiesAtOnce)
-                .Select(some =>
-                    ReadAsync(line, some, Freshness.Session, 1, s_addData, static (result, index) => result.Data(index), cancellationToken)
+                .Select(chunk =>
+                    ReadAsync(line, chunk, Freshness.Session, 1, s_addData, static (result, index) => result.Data(index), cancellationToken)
                 )
         );
-        return [.. read.SelectMany(some => some)];
+        return [.. read.SelectMany(chunk => chunk)];
     }
 
     private static Freshness FreshnessOf(bool latest) => latest ? ReadBarrier.Latest : Freshness.Session;

@@ -226,7 +226,9 @@ public final class DistributedQueue<T> extends Resource {
     }
 
     private List<Message<T>> toMessages(Response response, long leasedAt, long ttl) {
-        return response.list("messages", Message.Delivery.class).stream().map(one -> new Message<>(this, one, leasedAt, ttl)).toList();
+        return response.list("messages", Message.Delivery.class).stream()
+            .map(delivery -> new Message<>(this, delivery, leasedAt, ttl))
+            .toList();
     }
 
     private List<LeaseState> leasesOf(List<Message<T>> messages) {

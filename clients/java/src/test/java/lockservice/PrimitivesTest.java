@@ -69,7 +69,7 @@ class PrimitivesTest extends TestService {
     void configWatcherSeesCreationChangeAndDeletion() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         Config config = client.config(name);
-        config.watch(value -> seen.add(value.map(one -> one.as(String.class)).orElse("none")));
+        config.watch(value -> seen.add(value.map(present -> present.as(String.class)).orElse("none")));
         assertEquals("none", seen.take());
 
         Config.Version first = config.putIfAbsent("a");
