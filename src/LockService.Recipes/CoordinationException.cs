@@ -52,8 +52,8 @@ public sealed class TooManyWaitersException : CoordinationException
     internal TooManyWaitersException(string kind, string name, int maxWaiters, int maxBytes)
         : base($"The queue of the {kind} '{name}' is full: the limit is {maxWaiters} waiters or {maxBytes / 1024} KiB. Retry later.") { }
 
-    internal TooManyWaitersException(string barrier, int maxRequests, int maxBytes)
-        : base($"The barrier '{barrier}' is full: the limit is {maxRequests} waiting requests or {maxBytes / 1024} KiB. Retry later.") { }
+    internal TooManyWaitersException(string message)
+        : base(message) { }
 }
 
 /// <summary>
@@ -95,26 +95,9 @@ public sealed class QuotaExceededException : CoordinationException
         new("disk space", 0, 0, retryAfter) { IsDiskFull = true, Account = account };
 }
 
-/// <summary>The queue has reached its maximum length. Nothing was enqueued.</summary>
-public sealed class QueueFullException(string name, int maxLength)
-    : CoordinationException($"The queue '{name}' has reached its limit of {maxLength} messages.");
-
 /// <summary>The member or participant name is in use by another principal. The request was not applied.</summary>
 public sealed class NameTakenException(string name, string resource)
     : CoordinationException($"The name '{name}' in '{resource}' is in use by another principal. Choose a different name.");
-
-/// <summary>
-/// The request tried to bind a configuration key to a lease, so that the key is deleted when the lease ends, but that lease has already
-/// ended or never existed. The request was not applied.
-/// </summary>
-public sealed class LeaseEndedException() : CoordinationException("The lease has expired, was released, or never existed.");
-
-/// <summary>
-/// The lease already has the maximum number of bound configuration keys (keys that are deleted when the lease ends). The request was not
-/// applied.
-/// </summary>
-public sealed class TooManyBoundKeysException(int limit)
-    : CoordinationException($"The lease already has {limit} bound keys, which is the maximum.");
 
 /// <summary>The resource's znode does not contain data that this version can read. Nothing was changed.</summary>
 public sealed class WrongKindException(string message) : CoordinationException(message)

@@ -101,7 +101,7 @@ public sealed record CoordinationOptions
     /// The locks that are shared with Curator or kazoo clients. The first entry that matches a name applies. Their parent znodes must be
     /// outside <see cref="Root"/>. Default none.
     /// </summary>
-    public IReadOnlyList<Bridge> Bridges { get; init; } = [];
+    public IReadOnlyList<BridgeOptions> Bridges { get; init; } = [];
 
     /// <summary>The preview features whose background work this instance runs. Default: all.</summary>
     public PreviewFeatures Features { get; init; } = PreviewFeatures.All;
@@ -140,7 +140,7 @@ public sealed record CoordinationOptions
             throw new ArgumentOutOfRangeException(nameof(Root), Root, "The root must be an absolute znode path other than '/'.");
         }
 
-        Bridge? wrong = Bridges.FirstOrDefault(bridge =>
+        BridgeOptions? wrong = Bridges.FirstOrDefault(bridge =>
             !NodePath.IsValid(bridge.Folder) || $"{bridge.Folder}/".StartsWith($"{Root}/", StringComparison.Ordinal)
         );
         if (wrong is not null)

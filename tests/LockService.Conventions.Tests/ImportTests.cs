@@ -117,9 +117,6 @@ public sealed class ImportTests
         "src/LockService.Recipes/RecipeRegistration.cs",
     ];
 
-    /// <summary>The stable files that still use preview code. Do not add to this list.</summary>
-    private static readonly string[] s_stillUsingPreview = ["SocketResponse.cs"];
-
     [Fact]
     public void Stable_code_does_not_use_preview_code() => Repository.Product.SelectMany(PreviewImports).ShouldBeNone();
 
@@ -270,9 +267,8 @@ public sealed class ImportTests
     private static IEnumerable<Finding> PreviewImports(SourceFile file)
     {
         string[] projects = [Recipes, "LockService.Api", "LockService.Contracts"];
-        string fileName = Path.GetFileName(file.Path);
         bool isPreview = s_preview.Any(feature => IsIn(file, $"src/{file.Project}/{feature}/"));
-        if (!projects.Contains(file.Project) || isPreview || s_composition.Contains(file.Path) || s_stillUsingPreview.Contains(fileName))
+        if (!projects.Contains(file.Project) || isPreview || s_composition.Contains(file.Path))
         {
             return [];
         }

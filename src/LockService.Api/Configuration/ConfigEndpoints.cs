@@ -6,6 +6,7 @@ using LockService.Contracts.Configuration;
 using LockService.Recipes;
 using LockService.Recipes.Configuration;
 using LockService.Recipes.Configuration.Storage;
+using LockService.Recipes.Leases;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Configuration;

@@ -210,7 +210,7 @@ internal sealed partial class StoreOptions : IValidatableObject
         && NodePath.IsValid(bridge.Folder)
         && !$"{bridge.Folder}/".StartsWith($"{Root}/", StringComparison.Ordinal);
 
-    private static Bridge? ParseBridge(string entry, string? chroot)
+    private static BridgeOptions? ParseBridge(string entry, string? chroot)
     {
         Match match = BridgeSyntax().Match(entry);
         if (!match.Success)
@@ -219,7 +219,7 @@ internal sealed partial class StoreOptions : IValidatableObject
         }
 
         BridgedRecipe recipe = Enum.Parse<BridgedRecipe>(match.Groups["recipe"].Value, ignoreCase: true);
-        return new Bridge(match.Groups["names"].Value, recipe, chroot + match.Groups["path"].Value);
+        return new BridgeOptions(match.Groups["names"].Value, recipe, chroot + match.Groups["path"].Value);
     }
 
     private static bool IsDigest(string digest) =>

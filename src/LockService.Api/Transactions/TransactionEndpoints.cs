@@ -7,6 +7,7 @@ using LockService.Api.Queues;
 using LockService.Api.Requests;
 using LockService.Contracts.Transactions;
 using LockService.Recipes;
+using LockService.Recipes.Leases;
 using LockService.Recipes.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Options;

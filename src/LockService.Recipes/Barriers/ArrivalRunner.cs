@@ -116,7 +116,10 @@ internal sealed class ArrivalRunner(
             case ParticipantState.DuplicateWaiting:
                 throw new IdempotencyInProgressException();
             case ParticipantState.Full:
-                throw new TooManyWaitersException(arrival.Barrier, BarrierArrival.MaxWaitingRequests, BarrierArrival.MaxWaitingBytes);
+                throw new TooManyWaitersException(
+                    $"The barrier '{arrival.Barrier}' is full: the limit is {BarrierArrival.MaxWaitingRequests} waiting requests "
+                        + $"or {BarrierArrival.MaxWaitingBytes / 1024} KiB. Retry later."
+                );
             case ParticipantState.Waiting:
                 arrival.Generation = step.Generation;
                 break;

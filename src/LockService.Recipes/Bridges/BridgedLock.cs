@@ -33,7 +33,7 @@ internal sealed class BridgedLock(
     BatchedReads reads,
     CommitPipelines pipelines,
     TimeProvider clock,
-    Bridge bridge,
+    BridgeOptions bridge,
     string name
 )
 {

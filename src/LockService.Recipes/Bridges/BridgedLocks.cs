@@ -26,7 +26,7 @@ internal sealed class BridgedLocks(
             return null;
         }
 
-        Bridge? bridge = options.Bridges.FirstOrDefault(candidate => candidate.Covers(resource.Name));
+        BridgeOptions? bridge = options.Bridges.FirstOrDefault(candidate => Covers(candidate, resource.Name));
         return bridge is null ? null : new BridgedLock(store, reads, pipelines, clock, bridge, resource.Name);
     }
 
@@ -41,4 +41,7 @@ internal sealed class BridgedLocks(
         IEnumerable<string> leases = queue.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node);
         return Find(resource)?.DescribeAsync(state, leases, cancellationToken) ?? Task.FromResult(state);
     }
+
+    private static bool Covers(BridgeOptions bridge, string name) =>
+        bridge.Names.EndsWith('*') ? name.StartsWith(bridge.Names[..^1], StringComparison.Ordinal) : name == bridge.Names;
 }

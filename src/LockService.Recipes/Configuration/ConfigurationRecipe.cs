@@ -3,6 +3,7 @@ using LockService.Recipes.Configuration.Storage;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Store;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using LockService.Recipes.Configuration.Storage;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Engine.Transactions;
+using LockService.Recipes.Queues;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Idempotency;

@@ -11,7 +11,10 @@ public sealed class BridgeSettingTests
     [Fact]
     public void Entry_specifies_lock_names_recipe_and_znode_path() =>
         Assert.Equal(
-            [new Bridge("shared-*", BridgedRecipe.Kazoo, "/x/app/locks"), new Bridge("*", BridgedRecipe.InterProcessMutex, "/x/m")],
+            [
+                new BridgeOptions("shared-*", BridgedRecipe.Kazoo, "/x/app/locks"),
+                new BridgeOptions("*", BridgedRecipe.InterProcessMutex, "/x/m"),
+            ],
             Read("shared-*=kazoo:/app/locks, *=interprocessmutex:/m")
         );
 
@@ -26,6 +29,6 @@ public sealed class BridgeSettingTests
     public void Invalid_entry_is_reported(string text) =>
         Assert.Contains("LockService:Bridges", Assert.Single(ErrorsOf(Arguments($"Bridges={text}"))), StringComparison.Ordinal);
 
-    private static IReadOnlyList<Bridge> Read(string text) =>
+    private static IReadOnlyList<BridgeOptions> Read(string text) =>
         Load(Arguments("ZooKeeper=zk1:2181/x", $"Bridges={text}")).GetCoordinationOptions().Bridges;
 }

@@ -319,7 +319,7 @@ public sealed class BridgeTests
     private static CoordinationOptions Bridged(CoordinationOptions options) =>
         options with
         {
-            Bridges = [new Bridge("report*", BridgedRecipe.InterProcessReadWriteLock, Folder)],
+            Bridges = [new BridgeOptions("report*", BridgedRecipe.InterProcessReadWriteLock, Folder)],
         };
 
     /// <summary>Creates a contender znode as a bridged client would.</summary>

@@ -85,6 +85,6 @@ public sealed class ReplayTests
     private static CoordinationOptions WithBridge(CoordinationOptions options) =>
         options with
         {
-            Bridges = [new Bridge("bridged/*", BridgedRecipe.InterProcessMutex, "/native")],
+            Bridges = [new BridgeOptions("bridged/*", BridgedRecipe.InterProcessMutex, "/native")],
         };
 }

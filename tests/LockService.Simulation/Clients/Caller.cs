@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using LockService.Recipes;
+using LockService.Recipes.Configuration;
 using LockService.Simulation.Machines;
 
 namespace LockService.Simulation.Clients;

@@ -1,3 +1,4 @@
+using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Termination;
 

@@ -1,13 +1,13 @@
 namespace LockService.Recipes;
 
 /// <summary>A set of locks that Curator or kazoo clients also take directly on ZooKeeper.</summary>
+/// <remarks>
+/// This type is outside <c>Bridges</c> because it is part of <see cref="CoordinationOptions"/>, which must not use preview code.
+/// </remarks>
 /// <param name="Names">A lock name, or a name prefix followed by <c>*</c>.</param>
 /// <param name="Recipe">The recipe that the bridged clients use.</param>
 /// <param name="Folder">The parent znode of the bridged locks. Each lock is a child with the lock's name.</param>
-public sealed record Bridge(string Names, BridgedRecipe Recipe, string Folder)
-{
-    internal bool Covers(string name) => Names.EndsWith('*') ? name.StartsWith(Names[..^1], StringComparison.Ordinal) : name == Names;
-}
+public sealed record BridgeOptions(string Names, BridgedRecipe Recipe, string Folder);
 
 /// <summary>
 /// The lock recipes of other ZooKeeper libraries. Each recipe queues its clients as sequential znodes with its own naming scheme and

@@ -1,0 +1,5 @@
+namespace LockService.Recipes.Queues;
+
+/// <summary>The queue has reached its maximum length. Nothing was enqueued.</summary>
+public sealed class QueueFullException(string name, int maxLength)
+    : CoordinationException($"The queue '{name}' has reached its limit of {maxLength} messages.");
