@@ -76,10 +76,22 @@ internal static class ConfigTranslation
     internal static ConfigListReply ToReply(this Page<ConfigValue> page)
     {
         long bytes = 0;
-        var items = page
-            .Items.Select(ToItem)
-            .TakeWhile((item, i) => page.Items[i].Body is null || (bytes += LengthOf(item)) <= MaxPageBytes || i == 0)
-            .ToList();
+        var items = new List<ConfigItem>();
+        foreach (ConfigValue value in page.Items)
+        {
+            ConfigItem item = ToItem(value);
+            if (value.Body is not null)
+            {
+                bytes += LengthOf(item);
+                if (bytes > MaxPageBytes && items.Count > 0)
+                {
+                    break;
+                }
+            }
+
+            items.Add(item);
+        }
+
         string? cut = items.Count < page.Items.Count ? items[^1].Key : null;
         return new ConfigListReply(
             items,

@@ -25,9 +25,11 @@ internal static class GuardSetup
 
     internal static void AddGuards(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton(services =>
-            ActivatorUtilities.CreateInstance<UnreadResponses>(services, (long)OptionsOf(services).MaxUnreadMegabytes << 20)
-        );
+        builder.Services.AddSingleton(services => new UnreadResponses(
+            (long)OptionsOf(services).MaxUnreadMegabytes << 20,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<ILogger<UnreadResponses>>()
+        ));
         builder.Services.AddSingleton<LongBodies>();
         builder.Services.AddSingleton<AcquireLargeResponseSlot>(services =>
             services.GetRequiredService<UnreadResponses>().AcquireSlotAsync

@@ -151,7 +151,11 @@ internal static unsafe class Guardian
     private static void Watch(JobDeadline deadline)
     {
         // Warm up the JIT now, because at the deadline there is no time for it.
-        _ = s_tracksDescendants ? FindDescendants() : null;
+        if (s_tracksDescendants)
+        {
+            _ = FindDescendants();
+        }
+
         while (true)
         {
             long now = JobDeadline.Now;

@@ -49,7 +49,8 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
     private static bool HasWholeSurrogates(ReadOnlySpan<byte> json)
     {
         bool isSecondDue = false;
-        for (int escape; (escape = json.IndexOf((byte)'\\')) >= 0; )
+        int escape = json.IndexOf((byte)'\\');
+        while (escape >= 0)
         {
             bool isUnit = json[escape + 1] == 'u';
             int unit = isUnit ? int.Parse(json.Slice(escape + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture) : 0;
@@ -61,6 +62,7 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
 
             isSecondDue = unit is >= 0xd800 and <= 0xdbff;
             json = json[(escape + (isUnit ? 6 : 2))..];
+            escape = json.IndexOf((byte)'\\');
         }
 
         return !isSecondDue;

@@ -139,9 +139,14 @@ internal static class AccessRules
 
         byte[] bytes = address.GetAddressBytes();
         int bits = bytes.Length * 8;
-        if (slash >= 0 && (!int.TryParse(text[(slash + 1)..], out int given) || given < 0 || (bits = Math.Min(bits, given)) != given))
+        if (slash >= 0)
         {
-            return false;
+            if (!int.TryParse(text[(slash + 1)..], out int given) || given < 0 || given > bits)
+            {
+                return false;
+            }
+
+            bits = given;
         }
 
         for (int i = 0; i < bytes.Length; i++)

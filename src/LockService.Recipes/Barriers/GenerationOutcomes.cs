@@ -163,7 +163,8 @@ internal sealed class GenerationOutcomes(
     {
         lock (_gate)
         {
-            if (--shared.Waiters > 0)
+            shared.Waiters--;
+            if (shared.Waiters > 0)
             {
                 return;
             }

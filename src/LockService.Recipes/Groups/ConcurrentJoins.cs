@@ -74,7 +74,8 @@ internal sealed class ConcurrentJoins
                 counts.CommitZxids.Dequeue();
             }
 
-            if (--counts.Running == 0)
+            counts.Running--;
+            if (counts.Running == 0)
             {
                 _groups.Remove(group);
             }

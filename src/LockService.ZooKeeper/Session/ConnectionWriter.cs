@@ -126,7 +126,8 @@ internal sealed class ConnectionWriter : IDisposable
         _frames.Clear();
         if (!_queue.TakeBatch(_frames, BatchBytes, _options.MaxRequestBytes))
         {
-            if (_pingInterval - _options.Clock.GetElapsedTime(_lastSent) is var left && left > TimeSpan.Zero)
+            TimeSpan left = _pingInterval - _options.Clock.GetElapsedTime(_lastSent);
+            if (left > TimeSpan.Zero)
             {
                 return left;
             }

@@ -153,7 +153,8 @@ internal sealed class FeedRegistry<TEvent>(
             _listeners++;
             if (!_entries.TryGetValue(directory, out Entry? entry))
             {
-                _entries.Add(directory, entry = new Entry(newFeed()));
+                entry = new Entry(newFeed());
+                _entries.Add(directory, entry);
                 entry.Feed.Start(sessions, reads, options.StoreDeadline, clock, logger);
             }
 
@@ -167,9 +168,16 @@ internal sealed class FeedRegistry<TEvent>(
         lock (_gate)
         {
             _listeners--;
-            if (_entries.TryGetValue(directory, out Entry? entry) && --entry.Listeners == 0)
+            if (!_entries.TryGetValue(directory, out Entry? entry))
             {
-                _ = CloseLaterAsync(directory, entry, ++entry.Departures);
+                return;
+            }
+
+            entry.Listeners--;
+            if (entry.Listeners == 0)
+            {
+                entry.Departures++;
+                _ = CloseLaterAsync(directory, entry, entry.Departures);
             }
         }
     }

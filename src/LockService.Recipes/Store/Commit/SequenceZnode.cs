@@ -50,7 +50,8 @@ internal sealed class SequenceZnode(string pathPrefix, int maxVersion)
     /// <summary>Records that a batch was applied.</summary>
     internal void Advance()
     {
-        if (++Version >= maxVersion)
+        Version++;
+        if (Version >= maxVersion)
         {
             Replace();
         }
