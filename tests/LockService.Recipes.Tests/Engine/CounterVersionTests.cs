@@ -48,7 +48,7 @@ public sealed class CounterVersionTests(CounterVersionTests.AgedCounters counter
 
         Assert.Equal(
             Enumerable.Range(101, 320).Select(value => (long)value),
-            results.SelectMany(some => some).Select(result => result.Value).Order()
+            results.SelectMany(batch => batch).Select(result => result.Value).Order()
         );
         Assert.Equal("420", await one.TextAsync(Path));
     }

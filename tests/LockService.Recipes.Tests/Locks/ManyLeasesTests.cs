@@ -78,38 +78,46 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await Task.WhenAll(waiting.Select(Instances.GrantedAsync));
     }
 
+    /// <summary>
+    /// Runs in virtual time, because an idle pipeline sends at once: in real time, the number of transactions depends on how fast the
+    /// instance submits writes compared with how fast ZooKeeper commits them.
+    /// </summary>
     [Fact]
-    public async Task Renewing_or_releasing_1000_leases_takes_few_transactions_even_with_a_stale_cache()
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper, storeDeadline: s_long);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, storeDeadline: s_long);
-        string[] leases = await Task.WhenAll(Enumerable.Range(0, ManyLeases.MaxLeases).Select(number => LockAsync(one, $"lock-{number}")));
-        int before = Transactions(two);
+    public Task Renewing_or_releasing_1000_leases_takes_few_transactions_even_with_a_stale_cache() =>
+        Scenario.RunAsync(async site =>
+        {
+            await using Coordination first = site.StartWithoutUpkeep();
+            await using Coordination second = site.StartWithoutUpkeep();
+            LockGrant[] grants = await Task.WhenAll(
+                Enumerable
+                    .Range(0, ManyLeases.MaxLeases)
+                    .Select(number => Instances.GrantedAsync(first.Locks.AcquireAsync($"lock-{number}", s_try, default)))
+            );
+            string[] leases = Array.ConvertAll(grants, grant => grant.LeaseId);
 
-        RenewedLeases renewed = await two.ManyLeases.RenewAsync(leases, null, null, default);
-        int forRenewal = Transactions(two) - before;
-        before = Transactions(one);
-        // The other instance has renewed the leases, so the znode versions that the first instance has cached are stale.
-        RenewedLeases renewedAgain = await one.ManyLeases.RenewAsync(leases, null, null, default);
-        int forStaleKnowledge = Transactions(one) - before;
-        before = Transactions(two);
-        ReleasedLeases released = await two.ManyLeases.ReleaseAsync(leases, null);
-        int forRelease = Transactions(two) - before;
-        before = Transactions(one);
-        ReleasedLeases releasedAgain = await one.ManyLeases.ReleaseAsync(leases, null);
-        int forNothing = Transactions(one) - before;
+            (RenewedLeases renewed, long forRenewal) = await CountAsync(() => second.Leases.RenewAsync(leases, null, null, default));
+            // The second instance has renewed the leases, so the znode versions that the first instance has cached are stale.
+            (RenewedLeases again, long forStaleCache) = await CountAsync(() => first.Leases.RenewAsync(leases, null, null, default));
+            (ReleasedLeases released, long forRelease) = await CountAsync(() => second.Leases.ReleaseAsync(leases, null));
+            (ReleasedLeases repeated, long forNothing) = await CountAsync(() => first.Leases.ReleaseAsync(leases, null));
 
-        Assert.Equal((1_000, 1_000, 1_000), (renewed.Renewed.Count, renewedAgain.Renewed.Count, released.Released));
-        Assert.Equal(1_000, releasedAgain.Lost.Count);
-        // Each call needs at least five full transactions for its 1,000 leases. The bounds are higher because a batch may be sent before it
-        // is full, and because the znodes of released locks are deleted too.
-        Assert.True(
-            forRenewal <= 20 && forStaleKnowledge <= 20 && forRelease <= 20 && forNothing <= 12,
-            $"{forRenewal} to renew, {forStaleKnowledge} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing"
-        );
+            Assert.Equal((1_000, 1_000, 1_000), (renewed.Renewed.Count, again.Renewed.Count, released.Released));
+            Assert.Equal(1_000, repeated.Lost.Count);
+            // Each call needs at least five full transactions for its 1,000 leases. The bounds are higher because a batch may be sent before it
+            // is full, and because the znodes of released locks are deleted too.
+            Assert.True(
+                forRenewal <= 20 && forStaleCache <= 20 && forRelease <= 20 && forNothing <= 12,
+                $"{forRenewal} to renew, {forStaleCache} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing"
+            );
 
-        static int Transactions(TestInstance instance) => instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi);
-    }
+            // Counts zxids, because a failed transaction takes a zxid too.
+            async Task<(T Result, long Transactions)> CountAsync<T>(Func<Task<T>> call)
+            {
+                long before = (await site.Observer.SetDataAsync("/", default, -1)).ModifiedZxid;
+                T result = await call();
+                return (result, (await site.Observer.SetDataAsync("/", default, -1)).ModifiedZxid - before - 1);
+            }
+        });
 
     [Fact]
     public async Task Retried_batch_renewal_renews_again_and_shortens_no_lease()
