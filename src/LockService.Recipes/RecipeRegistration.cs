@@ -210,7 +210,7 @@ public static class RecipeRegistration
         services.AddSingleton<LeaseConflictResolver>();
         services.AddSingleton<LeaseBatches>();
         services.AddSingleton<LeaseBindingsReader>();
-        services.AddSingleton<WaiterReads>();
+        services.AddSingleton<RemoteGrantReader>();
         services.AddSingleton<LocalWaiters>();
         services.AddSingleton<RemoteGrantWatcher>();
         services.AddSingleton<ContendedLocks>();

@@ -46,7 +46,7 @@ internal sealed class ElectionRecipe(
     public const int MaxValueBytes = 4096;
 
     /// <summary>
-    /// Campaigns for leadership, waiting in arrival order for at most <see cref="CampaignOptions.Wait"/>. Two campaigns with the same
+    /// Campaigns for leadership, waiting in the queue for at most <see cref="CampaignOptions.Wait"/>. Two campaigns with the same
     /// candidate name are separate entries in the queue.
     /// </summary>
     /// <param name="name">The election; see <see cref="ResourceName"/>.</param>

@@ -14,8 +14,8 @@ namespace LockService.Recipes.Locks;
 
 /// <summary>
 /// Exclusive and shared locks with leases. A lock has at most one exclusive holder or any number of shared holders, provided that clients
-/// count their lease from when they sent the request. Fencing tokens protect against holders that stall. Waiters are served in arrival
-/// order across instances.
+/// count their lease from when they sent the request. Fencing tokens protect against holders that stall. Waiters are served by priority,
+/// and then in arrival order across instances.
 /// </summary>
 /// <remarks>
 /// Znode layout:
@@ -51,7 +51,7 @@ internal sealed class LockRecipe(
     /// <summary>The maximum page size of a list.</summary>
     public const int MaxPage = ListPage.MaxLimit;
 
-    /// <summary>Acquires the lock, waiting in arrival order for at most <see cref="AcquireOptions.Wait"/>.</summary>
+    /// <summary>Acquires the lock, waiting in its queue for at most <see cref="AcquireOptions.Wait"/>.</summary>
     /// <param name="name">See <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">

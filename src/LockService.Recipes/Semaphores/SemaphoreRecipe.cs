@@ -112,7 +112,7 @@ internal sealed class SemaphoreRecipe(
         }
     }
 
-    /// <summary>Acquires permits, waiting in arrival order for at most <see cref="PermitOptions.Wait"/>.</summary>
+    /// <summary>Acquires permits, waiting in the queue for at most <see cref="PermitOptions.Wait"/>.</summary>
     /// <param name="name">The semaphore; see <see cref="ResourceName"/>.</param>
     /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">

@@ -97,7 +97,7 @@ internal static class Mutants
             Guard = "A lease is granted to another instance's waiter only if that instance is still alive.",
             Checker = "log",
             Nemeses = [(InstanceNemeses.Kill, 1)],
-            Edits = [new(LeaseNodes, "if (isGranted)", "if (!isGranted)")],
+            Edits = [new(LeaseNodes, "if (requiresLiveInstance)", "if (!requiresLiveInstance)")],
         },
         new()
         {

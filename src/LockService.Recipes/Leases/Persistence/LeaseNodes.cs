@@ -108,7 +108,7 @@ internal sealed class LeaseNodes(
         {
             if (localWaiters.Find(waiter.Node) is null)
             {
-                AddNotice(write, waiter, isGranted: waiter.IsOffered);
+                AddNotice(write, waiter, requiresLiveInstance: waiter.IsOffered);
             }
         }
     }
@@ -252,7 +252,7 @@ internal sealed class LeaseNodes(
 
         if (localWaiters.Find(holder.Node) is null)
         {
-            AddNotice(write, grant, isGranted: true);
+            AddNotice(write, grant, requiresLiveInstance: true);
         }
     }
 
@@ -261,10 +261,10 @@ internal sealed class LeaseNodes(
     /// (<see cref="GrantNotices"/>). If the waiter is granted its lease or may now take it, the write also checks that the waiter's
     /// instance is still alive, so that no lease goes to a dead instance.
     /// </summary>
-    private void AddNotice(AtomicWrite write, Waiter waiter, bool isGranted)
+    private void AddNotice(AtomicWrite write, Waiter waiter, bool requiresLiveInstance)
     {
         string notice = $"{GrantNotices.FolderOf(options.Root)}/{waiter.Node}";
-        if (isGranted)
+        if (requiresLiveInstance)
         {
             write.Check($"{InstanceLiveness.PathOf(options.Root)}/{waiter.Session}", -1);
         }

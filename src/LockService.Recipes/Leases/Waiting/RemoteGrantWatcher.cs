@@ -25,7 +25,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// </para>
 /// </remarks>
 internal sealed class RemoteGrantWatcher(
-    WaiterReads reads,
+    RemoteGrantReader reader,
     LocalWaiters localWaiters,
     LeaseObserver observer,
     SessionManager sessions,
@@ -50,8 +50,8 @@ internal sealed class RemoteGrantWatcher(
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    /// <inheritdoc cref="WaiterReads.ResynchronizeAsync"/>
-    internal Task ResynchronizeAsync(LocalWaiter waiter) => reads.ResynchronizeAsync(waiter, _loop.Stopping);
+    /// <inheritdoc cref="RemoteGrantReader.ResynchronizeAsync"/>
+    internal Task ResynchronizeAsync(LocalWaiter waiter) => reader.ResynchronizeAsync(waiter, _loop.Stopping);
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -75,7 +75,7 @@ internal sealed class RemoteGrantWatcher(
             string name = LeaseResource.NameOf(report.Path);
             if (report.Type == WatchEventType.NodeCreated && localWaiters.Find(name) is { } waiter)
             {
-                _ = reads.ReadAfterNoticeAsync(client, waiter, stop);
+                _ = reader.ReadAfterNoticeAsync(client, waiter, stop);
             }
             else if (report.Type == WatchEventType.NodeCreated && ExpiryReminders.Parse(options.Root, report.Path) is { } lease)
             {

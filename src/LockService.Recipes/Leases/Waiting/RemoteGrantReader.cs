@@ -10,7 +10,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Waiting;
 
 /// <summary>Reads the queues of a local waiter, and notifies the waiter of what other instances have decided.</summary>
-internal sealed class WaiterReads(
+internal sealed class RemoteGrantReader(
     LeaseStore leaseStore,
     LocalWaiters localWaiters,
     BatchedReads reads,
