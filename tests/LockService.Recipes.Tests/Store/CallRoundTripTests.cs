@@ -49,27 +49,6 @@ public sealed class CallRoundTripTests
         });
 
     [Fact]
-    public Task Change_that_arrives_during_a_conflicting_write_is_committed_with_its_retry() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination[] instances = site.StartDistant(2, RoundTripMs / 2);
-            var gaps = new List<int>();
-            for (int i = 0; i < 11; i++)
-            {
-                await instances[1].Counters.IncrementAsync("c", new IncrementOptions(), default);
-                Task conflicting = instances[0].Counters.IncrementAsync("c", new IncrementOptions(), default);
-                await site.PassAsync(TimeSpan.FromMilliseconds(RoundTripMs / 2));
-                Task later = instances[0].Counters.IncrementAsync("c", new IncrementOptions(), default);
-                await conflicting;
-                TimeSpan committedAt = site.Now;
-                await later;
-                gaps.Add(RoundTripsSince(site, committedAt));
-            }
-
-            Assert.Equal(0, Median(gaps));
-        });
-
-    [Fact]
     public Task Acquire_and_release_at_different_instances_take_two_round_trips_each() =>
         Scenario.RunAsync(async site =>
         {

@@ -82,22 +82,23 @@ internal sealed class DocumentWriter<T, TOutcome>(
         await DelayForReleaseAsync();
         using Turn turn = turns.Begin(path);
         bool hasJustConflicted = false;
+        bool isConfirming = false;
         while (CurrentBatch.KeepPending(clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
-            bool isNewTurn = await turn.WaitAsync(deadline);
+
+            // The read that confirms a rejection needs no turn. If reads outlast a turn, each new turn would yield only cached state again,
+            // and the rejection would never be confirmed (a livelock).
+            bool isNewTurn = !isConfirming && await turn.WaitAsync(deadline);
+            isConfirming = false;
             ZooKeeperClient session = Session;
             DocumentNode<T>? known = TakeCached();
             if (isNewTurn)
             {
                 // This read is not linearizable, so its result counts as cached state.
                 known = await ReadAsync(Freshness.Session, deadline);
-            }
 
-            if (known is not null)
-            {
-                // Include the changes that arrived during a failed attempt or the wait for a turn, which would otherwise need a write of
-                // their own. Without cached state the batch must not grow: the read below may rely on the failed write for its freshness.
+                // A turn is only one write, so include the changes that arrived while this writer waited for it.
                 ExtendBatch();
                 if (!CurrentBatch.KeepPending(clock))
                 {
@@ -115,6 +116,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
             {
                 // Every change was rejected against cached state, or the changes cancel each other out. With nothing to write, no version
                 // check would catch a stale cache, so re-read the znode and decide again.
+                isConfirming = true;
                 continue;
             }
 
