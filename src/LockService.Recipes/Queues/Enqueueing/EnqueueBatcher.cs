@@ -107,9 +107,10 @@ internal sealed class EnqueueBatcher(
             }
 
             EnqueueBatch batch = await NewBatchAsync(queue.Tail ?? await queue.FindAsync(deadline), CurrentBatch, readsKeys, deadline);
-            AddOrReject(batch);
+            List<PendingEnqueue> excess = AddFitting(batch);
             if (batch.IsEmpty)
             {
+                RejectAsFull(excess, batch);
                 return;
             }
 
@@ -118,6 +119,7 @@ internal sealed class EnqueueBatcher(
             {
                 turn.OnCommitted();
                 OnCommitted(batch, result);
+                RejectAsFull(excess, batch);
                 CurrentBatch.ForEach(request => request.TrySetResult(request.Ids));
                 return;
             }
@@ -147,18 +149,27 @@ internal sealed class EnqueueBatcher(
         }
     }
 
-    /// <summary>Adds the pending requests to an attempt, and rejects those that would exceed the queue's maximum length.</summary>
-    private void AddOrReject(EnqueueBatch batch)
+    /// <summary>Adds the pending requests to an attempt, as far as the queue's maximum length allows.</summary>
+    /// <returns>
+    /// The requests that do not fit. They must not be rejected before the attempt has committed: a request that took their capacity may
+    /// turn out to be a retry or to exceed a quota, and then the queue was never full.
+    /// </returns>
+    private List<PendingEnqueue> AddFitting(EnqueueBatch batch)
     {
-        foreach (PendingEnqueue request in CurrentBatch.ToArray())
+        var excess = new List<PendingEnqueue>();
+        foreach (PendingEnqueue request in CurrentBatch)
         {
             if (request.IsCompleted || !batch.TryAdd(request))
             {
-                request.TrySetException(new QueueFullException(queue.Name, batch.MaxLength));
-                CurrentBatch.Remove(request);
+                excess.Add(request);
             }
         }
+
+        return excess;
     }
+
+    private void RejectAsFull(List<PendingEnqueue> requests, EnqueueBatch batch) =>
+        requests.ForEach(request => request.TrySetException(new QueueFullException(queue.Name, batch.MaxLength)));
 
     /// <summary>Creates the participant through which a transaction enqueues to this queue.</summary>
     internal EnqueueParticipant NewParticipant() => writer.NewParticipant(this, queue);
