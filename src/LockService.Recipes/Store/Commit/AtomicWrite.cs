@@ -156,6 +156,14 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// <summary>The <see cref="WritePart"/> that added the operation at this index; null for an ordinary operation.</summary>
     internal WritePart? PartOf(int operation) => _parts?.Find(entry => entry.Operation == operation).Part;
 
+    /// <summary>The znodes that parts create in the operations after this index. ZooKeeper skips these if that operation fails.</summary>
+    internal (string Path, WritePart Part)[] PartCreationsAfter(int operation) =>
+        [
+            .. (_parts ?? [])
+                .Where(entry => entry.Operation > operation && _operations[entry.Operation] is WriteOperation.Create)
+                .Select(entry => (_operations[entry.Operation].Path, entry.Part)),
+        ];
+
     /// <summary>
     /// Reports the result to each <see cref="WritePart"/> of this write. After a failure, only the part whose operation failed is notified.
     /// </summary>
@@ -254,6 +262,9 @@ internal sealed record CommitResult(ErrorCode Error, int FailedIndex, long Zxid)
     /// The <see cref="WritePart"/>, such as an idempotency record, whose operation failed; null if no such operation failed.
     /// </summary>
     internal WritePart? Part { get; init; }
+
+    /// <summary>The later parts of the write that would have failed like <see cref="Part"/>, because their znodes exist too.</summary>
+    internal IReadOnlyList<WritePart> OtherFailedParts { get; init; } = [];
 
     /// <summary>The znodes of <see cref="AtomicWrite.Reread"/> after a rejection, null for a missing one; null if they were not read.</summary>
     internal IReadOnlyList<NodeData?>? Reread { get; init; }

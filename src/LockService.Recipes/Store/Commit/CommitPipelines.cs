@@ -139,7 +139,32 @@ internal sealed class CommitPipelines : IAsyncDisposable
             _collisions.RecordConflict(write.Resource);
         }
 
-        return result;
+        return result is { Error: ErrorCode.NodeExists, Part: not null }
+            ? await WithOtherFailedPartsAsync(result, write, deadline)
+            : result;
+    }
+
+    /// <summary>
+    /// After a write has failed on one idempotency record, reports the same failure to its other records that exist. ZooKeeper names only
+    /// the first failed operation, so a burst of retries would otherwise cost the write one attempt for each retry.
+    /// </summary>
+    private async Task<CommitResult> WithOtherFailedPartsAsync(CommitResult rejection, AtomicWrite write, Deadline deadline)
+    {
+        (string Path, WritePart Part)[] creations = write.PartCreationsAfter(rejection.FailedIndex);
+        ZooKeeperClient client = Session;
+        using var timeout = new CancellationTokenSource(deadline.Remaining(_clock), _clock);
+        try
+        {
+            Stat?[] nodes = await Task.WhenAll(creations.Select(creation => client.ExistsAsync(creation.Path, timeout.Token)));
+            WritePart[] failed = [.. creations.Where((_, i) => nodes[i] is not null).Select(creation => creation.Part)];
+            Array.ForEach(failed, part => part.Complete(rejection));
+            return rejection with { OtherFailedParts = failed };
+        }
+        catch (Exception e) when (e is ZooKeeperException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The next attempt fails on the next record that exists.
+            return rejection;
+        }
     }
 
     /// <summary>Submits a write with a deadline that starts now, and waits for its outcome.</summary>

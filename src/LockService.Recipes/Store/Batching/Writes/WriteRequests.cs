@@ -31,17 +31,27 @@ internal static class WriteRequests
     internal static Deadline FirstDeadline<T>(this List<T> batch)
         where T : WriteRequest => batch[0].Deadline;
 
-    /// <summary>If a write failed on the idempotency record of a request, completes that request, so that its result is replayed.</summary>
+    /// <summary>
+    /// If a write failed on the idempotency record of a request, completes that request, so that its result is replayed. Does the same for
+    /// the other requests whose records were found to exist.
+    /// </summary>
     /// <returns>False if the write failed for another reason.</returns>
     internal static bool TryReplay<T>(this List<T> batch, CommitResult failure)
         where T : WriteRequest
     {
-        if (failure.Part is null || batch.Find(request => request.Record == failure.Part) is not { } retry)
+        if (failure.Part is null || !batch.Exists(request => request.Record == failure.Part))
         {
             return false;
         }
 
-        retry.CompleteForReplay();
+        foreach (T request in batch)
+        {
+            if (request.Record == failure.Part || failure.OtherFailedParts.Contains(request.Record))
+            {
+                request.CompleteForReplay();
+            }
+        }
+
         return true;
     }
 
