@@ -54,7 +54,10 @@ internal sealed class QueueConsumers(
                     record,
                     liveness
                 );
-                return record is null || wait == TimeSpan.Zero
+
+                // Even a dequeue that does not wait reads its record. Otherwise a burst of retries would take the same message one after the
+                // other, and each would fail a write.
+                return record is null
                     ? WaitForMessagesAsync(queue, request, wait, cancellationToken)
                     : idempotency.WaitUnlessRecordedAsync(
                         record,

@@ -1,5 +1,7 @@
 using LockService.Recipes.Counters;
+using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
+using LockService.Recipes.Store.Idempotency;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
@@ -31,18 +33,18 @@ public sealed class BatchedReplayTests
         });
 
     [Theory]
-    [InlineData("increment")]
-    [InlineData("enqueue")]
-    [InlineData("dequeue")]
-    public Task Burst_of_retries_at_another_instance_does_not_hold_up_a_new_request(string call) =>
+    [InlineData("increment", 300)]
+    [InlineData("enqueue", 300)]
+    [InlineData("dequeue", 300)]
+    [InlineData("dequeue", 151)]
+    [InlineData("acquire", 0)]
+    public Task Burst_of_retries_at_another_instance_does_not_hold_up_a_new_request(string call, int messages) =>
         Scenario.RunAsync(async site =>
         {
             const int retries = 150;
             Coordination[] instances = site.StartDistant(2, latencyMs: 4);
             await instances[1].Counters.IncrementAsync("c", new IncrementOptions { Key = Key("warm-up") }, default);
-            await Task.WhenAll(
-                Enumerable.Range(0, 2 * retries).Select(_ => instances[0].Queues.EnqueueAsync("q", s_message, null, default))
-            );
+            await Task.WhenAll(Enumerable.Range(0, messages).Select(_ => instances[0].Queues.EnqueueAsync("q", s_message, null, default)));
             await Task.WhenAll(Enumerable.Range(0, retries).Select(i => CallAsync(instances[0], Key($"key-{i}"))));
 
             KeyedRequest[] keys = [.. Enumerable.Range(0, retries).Select(i => Key($"key-{i}"))];
@@ -61,8 +63,41 @@ public sealed class BatchedReplayTests
                 {
                     "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default),
                     "enqueue" => instance.Queues.EnqueueAsync("q", s_message, key, default),
-                    _ => instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMinutes(1), key, default),
+                    "dequeue" => instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMinutes(1), key, default),
+                    _ => instance.Locks.AcquireAsync(
+                        "l",
+                        new AcquireOptions
+                        {
+                            Owner = "me",
+                            Mode = LockMode.Shared,
+                            Key = key,
+                        },
+                        default
+                    ),
                 };
+        });
+
+    [Fact]
+    public Task Cancelled_wait_is_replayed_even_if_its_own_commit_is_reported_afterwards() =>
+        Scenario.RunAsync(async site =>
+        {
+            await site.Start().Counters.IncrementAsync("c", new IncrementOptions { Key = Key("k") }, default);
+            IdempotentRequests requests = site.Start().Get<IdempotentRequests>();
+
+            string? result = await requests.RunAsync(
+                Key("k").AsSingleWrite(),
+                async (record, deadline) =>
+                {
+                    string? abandoned = await requests.WaitUnlessRecordedAsync(record!, WaitForeverAsync, deadline, default);
+                    record!.MarkCreated(zxid: 1);
+                    return abandoned;
+                },
+                _ => "replayed"
+            );
+
+            Assert.Equal("replayed", result);
+
+            static Task<string?> WaitForeverAsync(CancellationToken stop) => new TaskCompletionSource<string?>().Task.WaitAsync(stop);
         });
 
     private static KeyedRequest Key(string key) => IdempotentRequestsTests.Request(key);

@@ -122,7 +122,10 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     internal override async Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
     {
         string failed = write.Operations[rejection.FailedIndex].Path;
-        if (failed == Resource || !await kind.Storage.TryResolveConflictAsync(Resource, write, rejection, _written, deadline))
+        if (
+            failed == Resource
+            || !await kind.Storage.TryResolveConflictAsync(Resource, write, rejection, _read.Content, _written, deadline)
+        )
         {
             await reader.EnsureDirectoryAsync(kind, deadline);
         }

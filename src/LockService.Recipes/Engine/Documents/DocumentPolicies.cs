@@ -75,7 +75,7 @@ internal interface IStoragePolicy<T>
 
     /// <summary>Reads or repairs what the next attempt needs, after an operation on another znode than the document's has failed.</summary>
     /// <returns>False if reading the document again is enough.</returns>
-    Task<bool> TryResolveConflictAsync(string path, AtomicWrite write, CommitResult rejection, T after, Deadline deadline);
+    Task<bool> TryResolveConflictAsync(string path, AtomicWrite write, CommitResult rejection, T before, T after, Deadline deadline);
 }
 
 /// <summary>Is notified of this instance's writes to a document.</summary>

@@ -338,7 +338,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         bool isElsewhere =
             write.Operations[rejection.FailedIndex].Path != path
             && rejection.Error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty;
-        if (isElsewhere && await kind.Storage.TryResolveConflictAsync(path, write, rejection, content, deadline))
+        if (isElsewhere && await kind.Storage.TryResolveConflictAsync(path, write, rejection, current.Content, content, deadline))
         {
             return;
         }

@@ -35,6 +35,12 @@ internal sealed class PlainStorage<T>(QuotaClass updateClass) : IStoragePolicy<T
 
     public DocumentNode<T> After(DocumentNode<T> before, T after, CommitResult written) => before.After(after, written);
 
-    public Task<bool> TryResolveConflictAsync(string path, AtomicWrite write, CommitResult rejection, T after, Deadline deadline) =>
-        Task.FromResult(false);
+    public Task<bool> TryResolveConflictAsync(
+        string path,
+        AtomicWrite write,
+        CommitResult rejection,
+        T before,
+        T after,
+        Deadline deadline
+    ) => Task.FromResult(false);
 }

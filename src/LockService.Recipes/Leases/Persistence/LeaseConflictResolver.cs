@@ -26,12 +26,11 @@ internal sealed class LeaseConflictResolver(
         string path,
         AtomicWrite write,
         CommitResult rejection,
-        LeaseDocument? after,
+        LeaseDocument before,
+        LeaseDocument after,
         Deadline deadline
     )
     {
-        // A transaction over several queues can include a queue whose znode does not exist.
-        after ??= LeaseDocument.Empty;
         string failed = write.Operations[rejection.FailedIndex].Path;
         string folder = LeaseResource.PathOf(failed);
         if (folder == InstanceLiveness.PathOf(options.Root))
@@ -44,11 +43,9 @@ internal sealed class LeaseConflictResolver(
             {
                 await idempotency.EnsureShardAsync(folder, deadline);
             }
-            else if (RequestWithRecord(after, failed) is { } duplicate)
+            else
             {
-                // Another instance has executed the same request. Drop the waiter, which then replays the idempotency record.
-                findings.MarkGone(duplicate.Node);
-                localWaiters.Find(duplicate.Node)?.Notify(WaiterNotification.Dropped);
+                await DropDuplicatesAsync(before, after, failed, deadline);
             }
         }
         else if (
@@ -95,10 +92,44 @@ internal sealed class LeaseConflictResolver(
         }
     }
 
-    /// <summary>Finds the waiter or new holder whose idempotency record has the given path.</summary>
-    private static Waiter? RequestWithRecord(LeaseDocument queue, string path) =>
-        queue
-            .Holders.Select(holder => holder.Grant)
-            .Concat(queue.Waiters)
-            .FirstOrDefault(waiter => waiter?.Key is { } key && path.EndsWith(key.Name, StringComparison.Ordinal));
+    /// <summary>
+    /// Drops the request whose idempotency record has failed the write, because another instance has executed it. ZooKeeper reports only
+    /// the first failure, so also reads the records of the other new requests. Otherwise a burst of retries would fail one write each.
+    /// </summary>
+    /// <remarks>
+    /// A request that is already in a stored queue is not checked: another instance may just have granted it, and the record would then be
+    /// its own. The write got past its version check, so <paramref name="before"/> shows which requests are stored in this queue. A
+    /// multi-lock request may be stored in another queue.
+    /// </remarks>
+    private async Task DropDuplicatesAsync(LeaseDocument before, LeaseDocument after, string failed, Deadline deadline)
+    {
+        Waiter[] keyed = [.. after.Holders.Select(holder => holder.Grant).Concat(after.Waiters).OfType<Waiter>().Where(HasKey)];
+        if (Array.Find(keyed, request => RecordOf(request) == failed) is { } duplicate)
+        {
+            Drop(duplicate);
+        }
+
+        Waiter[] arrivals = Array.FindAll(keyed, request => IsNew(request) && RecordOf(request) != failed);
+        Stat?[] records = await store.ReadAsync(
+            (client, token) => Task.WhenAll(arrivals.Select(request => client.ExistsAsync(RecordOf(request), token))),
+            deadline
+        );
+        foreach (Waiter request in arrivals.Where((_, i) => records[i] is not null))
+        {
+            Drop(request);
+        }
+
+        static bool HasKey(Waiter request) => request.Key is not null;
+
+        bool IsNew(Waiter request) => !request.MustClaim && before.WaiterOf(request.Node) is null && before.HolderOf(request.Node) is null;
+
+        string RecordOf(Waiter request) => request.Key!.PathIn(options.Root);
+    }
+
+    /// <summary>Removes a request from the next attempt. The request then replays its idempotency record.</summary>
+    private void Drop(Waiter duplicate)
+    {
+        findings.MarkGone(duplicate.Node);
+        localWaiters.Find(duplicate.Node)?.Notify(WaiterNotification.Dropped);
+    }
 }

@@ -75,11 +75,13 @@ internal sealed class LeaseStorage(LeaseNodes nodes, LeaseConflictResolver confl
         string path,
         AtomicWrite write,
         CommitResult rejection,
+        LeaseDocument? before,
         LeaseDocument? after,
         Deadline deadline
     )
     {
-        await conflicts.ResolveConflictAsync(path, write, rejection, after, deadline);
+        // A transaction over several queues can include a queue whose znode does not exist.
+        await conflicts.ResolveConflictAsync(path, write, rejection, before ?? LeaseDocument.Empty, after ?? LeaseDocument.Empty, deadline);
         return true;
     }
 }

@@ -29,5 +29,5 @@ internal sealed record DeferredRecord(string Name, string Fingerprint, int Reten
     internal void AddAbsenceCheck(AtomicWrite write, string root) =>
         write.Create(PathIn(root), default, CreateMode.Persistent).Delete(PathIn(root), -1);
 
-    private string PathIn(string root) => $"{IdempotentRequests.PathOf(root)}/{Name}";
+    internal string PathIn(string root) => $"{IdempotentRequests.PathOf(root)}/{Name}";
 }

@@ -24,7 +24,13 @@ internal sealed class IdempotencyRecord(string parent, KeyedRequest request, Tim
     /// Whether creating the record failed for a reason that another attempt can resolve: either a duplicate of the request has created the
     /// record first, or the record's parent znode (its shard) does not exist.
     /// </summary>
-    internal bool Collided => Rejection is ErrorCode.NodeExists or ErrorCode.NoNode;
+    internal bool Collided => WasFound || Rejection is ErrorCode.NodeExists or ErrorCode.NoNode;
+
+    /// <summary>
+    /// Whether a read has found the record, and the attempt was cancelled. The record may be the attempt's own, whose commit is reported
+    /// later. The attempt has no result even then, so the record must be replayed.
+    /// </summary>
+    internal bool WasFound { get; set; }
 
     /// <summary>Adds the creation of the record to the write that has the request's effect.</summary>
     internal void AddTo(AtomicWrite write, ReadOnlySpan<byte> outcome)

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Store.Background;
-using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Quotas;
 using LockService.Recipes.Store.Reads;
 using LockService.ZooKeeper;
@@ -90,7 +89,7 @@ internal sealed class IdempotentRequests(
 
     /// <summary>
     /// Runs an attempt that may wait before its write, and reads the record at the same time. If the record exists, the wait is cancelled,
-    /// and the record is marked as collided so that it is replayed.
+    /// and the record is marked as found so that it is replayed.
     /// </summary>
     /// <returns>The attempt's result; the default value if the record exists.</returns>
     internal async Task<T> WaitUnlessRecordedAsync<T>(
@@ -121,7 +120,7 @@ internal sealed class IdempotentRequests(
             return await waiting;
         }
 
-        record.Complete(new CommitResult(ErrorCode.NodeExists, -1, 0));
+        record.WasFound = true;
         return default!;
     }
 
@@ -164,7 +163,7 @@ internal sealed class IdempotentRequests(
                 {
                     await quotas.CheckRecordCapacityAsync(key.MayUseReserve);
                     T result = await AttemptAsync(attempt, record, deadline);
-                    if (record.IsDone)
+                    if (record.IsDone && !record.WasFound)
                     {
                         return result;
                     }
