@@ -1,2 +1,2 @@
 "$REPOSITORY/deploy/site/build.sh"
-grep -F 'id="lockservicedown"' "$REPOSITORY/artifacts/site/troubleshooting/index.html"
+grep -F 'id="lockservicedown"' "$REPOSITORY/artifacts/site/operations/troubleshooting/index.html"
