@@ -44,6 +44,22 @@ public sealed class BatchRetryTests
         });
 
     [Fact]
+    public Task Expiry_of_a_lease_with_a_bound_key_requests_no_turn() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.StartDistant(1, latencyMs: 4)[0];
+            var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
+            LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default));
+            var value = new NewConfig("x"u8.ToArray(), "text/plain", "me", null) { LeaseId = grant.LeaseId };
+            await instance.Configuration.PutAsync("key", value, StateCondition.None, null);
+
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", options with { Wait = TimeSpan.FromMinutes(1) }, default));
+
+            // The first request for a turn creates this directory.
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/turns"));
+        });
+
+    [Fact]
     public Task New_change_does_not_time_out_with_a_retry_whose_deadline_is_near() =>
         Scenario.RunAsync(async site =>
         {

@@ -149,7 +149,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            if (write.IsConflict(written))
+            if (HasLostRace(write, written))
             {
                 turn.OnConflict(kind.ContentionPolicy.IsUrgent(content));
             }
@@ -331,6 +331,21 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
 
         return write.Operations.Count == 0 ? null : write;
+    }
+
+    /// <summary>
+    /// Whether another writer has changed the document, or has deleted a child that the document lists. A turn would not help with any
+    /// other failure, such as a lease that turns out to have bound keys, and would delay the retry by two round trips.
+    /// </summary>
+    private bool HasLostRace(AtomicWrite write, CommitResult rejection)
+    {
+        if (!write.IsConflict(rejection))
+        {
+            return false;
+        }
+
+        string failed = write.Operations[rejection.FailedIndex].Path;
+        return failed == path || (rejection.Error == ErrorCode.NoNode && failed.StartsWith($"{path}/", StringComparison.Ordinal));
     }
 
     private async Task RecoverAsync(AtomicWrite write, CommitResult rejection, DocumentNode<T> current, T content, Deadline deadline)
