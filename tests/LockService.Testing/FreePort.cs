@@ -10,26 +10,34 @@ namespace LockService.Testing;
 /// </summary>
 public static class FreePort
 {
-    private const int First = 20_000;
-    private const int Count = 12_000;
+    /// <summary>The first of the ports that tests may bind.</summary>
+    public const int First = 20_000;
+
+    /// <summary>The number of ports that tests may bind.</summary>
+    public const int Count = 12_000;
 
     /// <summary>
     /// A server may start listening seconds after its port was chosen, so a free port can already belong to another test process. Each
-    /// TCP port is therefore reserved by binding a UDP port derived from it. The operating system releases that when the process exits.
+    /// TCP port is therefore reserved by binding the next UDP port. The operating system releases that when the process exits.
     /// </summary>
+    /// <remarks>
+    /// The reservation has another number, because some servers use their port for both TCP and UDP. It stays within the range, because
+    /// a program with fixed ports, such as Consul in its tutorial, cannot start while one of them is reserved.
+    /// </remarks>
     private static readonly ConcurrentBag<Socket> s_reservations = [];
 
     /// <summary>Returns a port that has no listener and that no other test on this machine is given.</summary>
+    /// <exception cref="InvalidOperationException">All ports are taken.</exception>
     public static int Next()
     {
-        while (true)
+        int start = Random.Shared.Next(Count / 2) * 2;
+        for (int offset = 0; offset < Count; offset += 2)
         {
-            int port = First + Random.Shared.Next(Count);
+            int port = First + ((start + offset) % Count);
             var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
             try
             {
-                // Not the same number: some servers use their port for both TCP and UDP.
-                reservation.Bind(new IPEndPoint(IPAddress.Loopback, port - Count));
+                reservation.Bind(new IPEndPoint(IPAddress.Loopback, port + 1));
                 using var probe = new TcpListener(IPAddress.Loopback, port);
                 probe.Start();
                 s_reservations.Add(reservation);
@@ -37,9 +45,11 @@ public static class FreePort
             }
             catch (SocketException)
             {
-                // The port is taken. Try another.
+                // The port is taken. Try the next one.
                 reservation.Dispose();
             }
         }
+
+        throw new InvalidOperationException($"All ports from {First} to {First + Count - 1} are taken. Run fewer tests at a time.");
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using LockService.Testing;
@@ -105,19 +106,25 @@ public sealed class DocumentTests()
         start.Environment["PATH"] = s_path;
         start.Environment["LOCKSERVICE_URL"] = Cluster.One.Address.ToString().TrimEnd('/');
         using Process bash = Process.Start(start)!;
+        var output = new ConcurrentQueue<string?>();
+        bash.OutputDataReceived += (_, line) => output.Enqueue(line.Data);
+        bash.BeginOutputReadLine();
         try
         {
-            string output = await Eventually.CompletesAsync(
-                $"the examples of {section.Title} end",
-                bash.StandardOutput.ReadToEndAsync(),
-                s_deadline
-            );
-            return [.. output.Split(End).Select(answer => answer.Trim()).SkipLast(1)];
+            await bash.WaitForExitAsync().WaitAsync(s_deadline, TimeProvider.System);
+            return Answers();
+        }
+        catch (TimeoutException e)
+        {
+            string command = section.Examples.ElementAtOrDefault(Answers().Length)?.Command ?? "(a process that an example left running)";
+            throw new TimeoutException($"{section.Title} hangs in:\n{command}\nThe output so far:\n{string.Join('\n', output)}", e);
         }
         finally
         {
             bash.Kill(entireProcessTree: true);
             Directory.Delete(directory, recursive: true);
         }
+
+        string[] Answers() => [.. string.Join('\n', output).Split(End).Select(answer => answer.Trim()).SkipLast(1)];
     }
 }
