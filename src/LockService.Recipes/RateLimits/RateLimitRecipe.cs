@@ -79,14 +79,24 @@ internal sealed class RateLimitRecipe
         options.ThrowIfInvalid();
         using RefundListener refunds = await _waits.ListenForRefundsAsync(options.Wait, cancellationToken);
         await _sharedClock.KnownAsync(cancellationToken);
+
+        // If the client leaves while the write is in flight, its reservation must still be undone, which needs the write's outcome. So a
+        // take that could reserve tokens is cancelled only until it is decided.
+        bool mayNeedUndo = key is null && options.Wait > TimeSpan.Zero;
         DocumentResult<TakeOutcome> taken = await _documents.ChangeAsync(
             name,
-            limit => options.ApplyTo(limit.Content, RateLimitTime.Latest(_sharedClock)),
+            limit =>
+                cancellationToken.IsCancellationRequested ? default : options.ApplyTo(limit.Content, RateLimitTime.Latest(_sharedClock)),
             endsWrite: false,
             result => result,
             key,
-            cancellationToken
+            mayNeedUndo ? CancellationToken.None : cancellationToken
         );
+        if (!taken.IsEffective)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
         TakeOutcome outcome = taken.IsEffective
             ? (await _waits.WaitUntilDueAsync([(name, options)], [taken.Outcome], refunds, key, cancellationToken))[0]
             : taken.Outcome;

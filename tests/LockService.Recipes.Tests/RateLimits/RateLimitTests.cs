@@ -2,6 +2,7 @@ using LockService.Recipes.Engine.Documents;
 using LockService.Recipes.RateLimits;
 using LockService.Recipes.Store.Sweeping;
 using LockService.Recipes.Tests.Store;
+using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
@@ -151,6 +152,37 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Assert.Equal(key is not null, (await limits.GetAsync("a", default))!.Reset > before);
         }
     }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Waiters_that_are_cancelled_while_the_first_write_is_in_flight_leave_no_reservation(int waiters) =>
+        Scenario.RunAsync(async site =>
+        {
+            RateLimitRecipe limits = site.StartDistant(1, 10)[0].RateLimits;
+            TakeOptions patient = new()
+            {
+                Limit = 1,
+                Burst = 1,
+                Window = TimeSpan.FromMinutes(1),
+                Wait = TimeSpan.FromMinutes(10),
+            };
+            await limits.TakeAsync("a", patient, null, default);
+            using var leaving = new CancellationTokenSource();
+            int before = site.Transactions.Count();
+
+            Task[] waiting = [.. Enumerable.Range(0, waiters).Select(_ => limits.TakeAsync("a", patient, null, leaving.Token))];
+            while (site.Transactions.Count() == before)
+            {
+                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+            }
+
+            await leaving.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Assert.InRange((await limits.GetAsync("a", default))!.Reset, TimeSpan.Zero, patient.Window);
+        });
 
     [Fact]
     public async Task Cancelled_waiter_keeps_its_reservation_if_another_waiter_is_behind_it()
