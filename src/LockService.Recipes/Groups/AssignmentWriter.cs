@@ -1,6 +1,5 @@
 using LockService.Recipes.Engine.Transactions;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Batching.Writes;
 using LockService.Recipes.Store.Reads;
 
@@ -18,7 +17,7 @@ namespace LockService.Recipes.Groups;
 /// <para>Threading: one batch runs at a time. Other threads only add requests and read the immutable cached snapshot.</para>
 /// </remarks>
 internal sealed class AssignmentWriter(StoreReader store, TransactionRunner transactions, TimeProvider clock, LeaseResource group)
-    : BatchingQueue<PendingAssignment>(MaxWaiting)
+    : WriteBatcher<PendingAssignment>(MaxWaiting, clock)
 {
     private const int MaxWaiting = 20_000;
 
@@ -44,22 +43,7 @@ internal sealed class AssignmentWriter(StoreReader store, TransactionRunner tran
 
     protected override int CountFitting(IEnumerable<PendingAssignment> waiting) => waiting.Take(MaxBatchSize).Count();
 
-    protected override async Task ProcessBatchAsync()
-    {
-        while (CurrentBatch.KeepPending(clock))
-        {
-            try
-            {
-                await AssignAsync();
-            }
-            catch (QuotaExceededException e)
-            {
-                CurrentBatch.Reject(e);
-            }
-        }
-    }
-
-    private async Task AssignAsync()
+    protected override async Task WriteBatchAsync()
     {
         var transaction = new AssignmentTransaction(store, group, CurrentBatch, _cached);
         await transactions.RunAsync([transaction], transaction.Decide, _ => { }, CurrentBatch.FirstDeadline());
@@ -68,8 +52,6 @@ internal sealed class AssignmentWriter(StoreReader store, TransactionRunner tran
         _cached = snapshot;
         CurrentBatch.ForEach(request => request.TrySetResult(ResultFor(request, snapshot)));
     }
-
-    protected override void Fail(Exception failure) => CurrentBatch.FailAll(failure);
 
     private static AssignmentResult.Assigned ResultFor(PendingAssignment request, AssignmentSnapshot snapshot)
     {

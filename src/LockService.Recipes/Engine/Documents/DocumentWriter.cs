@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using LockService.Recipes.Engine.Turns;
 using LockService.Recipes.Store;
-using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Batching.Writes;
 using LockService.Recipes.Store.Commit;
 using LockService.Recipes.Store.Reads;
@@ -30,7 +29,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     TurnTaking turns,
     TimeProvider clock,
     OptimisticCreate? optimisticCreate
-) : BatchingQueue<DocumentChange<T, TOutcome>>(MaxWaiting)
+) : WriteBatcher<DocumentChange<T, TOutcome>>(MaxWaiting, clock)
 {
     /// <summary>The limit on queued changes, including cancelled ones that have not been removed yet.</summary>
     private const int MaxWaiting = 20_000;
@@ -56,6 +55,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
         ? new(default, pipelines.Session, clock.GetTimestamp())
         : null;
 
+    /// <summary>Until when new waiters may be delayed: <see cref="s_maxDelay"/> after the last write that did more than add waiters.</summary>
+    private Deadline _busyUntil;
+
     /// <inheritdoc cref="CommitPipelines.Session"/>
     internal ZooKeeperClient Session => pipelines.Session;
 
@@ -77,13 +79,13 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <summary>Applies the current batch in as few writes as possible, and retries after version conflicts.</summary>
-    protected override async Task ProcessBatchAsync()
+    protected override async Task WriteBatchAsync()
     {
         await DelayForReleaseAsync();
         using Turn turn = turns.Begin(path);
         bool hasJustConflicted = false;
         bool isConfirming = false;
-        while (CurrentBatch.KeepPending(clock))
+        while (CurrentBatch.KeepPending(Clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
 
@@ -100,7 +102,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
                 // A turn is only one write, so include the changes that arrived while this writer waited for it.
                 ExtendBatch();
-                if (!CurrentBatch.KeepPending(clock))
+                if (!CurrentBatch.KeepPending(Clock))
                 {
                     return;
                 }
@@ -137,6 +139,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
             if (written.Committed)
             {
                 turn.OnCommitted();
+                if (applied.Exists(static change => change.IsEffective && !change.MayBeDelayed))
+                {
+                    _busyUntil = Deadline.After(s_maxDelay, Clock);
+                }
+
                 Cache(changed ? kind.After(current, content, written) : current, session);
                 kind.CommitListener.OnCommitted(path, current.Content, content, written);
                 applied.ForEach(change => change.Complete(written));
@@ -166,6 +173,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// Waits briefly if the batch only adds waiters to a queue, and a release is expected soon. A write now would delay that release or
     /// conflict with it, so the changes are batched with the release instead.
     /// </summary>
+    /// <remarks>
+    /// A later request at another instance can overtake a delayed waiter. So waiters are delayed only while the lock is changing hands
+    /// quickly (<see cref="_busyUntil"/>). Behind a holder that keeps the lock for long, the delay would cost fairness and save nothing.
+    /// </remarks>
     private async ValueTask DelayForReleaseAsync()
     {
         CachedDocument? cached = Volatile.Read(ref _cached);
@@ -179,7 +190,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
         Deadline deadline = CurrentBatch.FirstDeadline();
         bool expectsRelease = kind.ContentionPolicy.IsAboutToChange(path, cached.Document.Content);
         bool isDoubtful = (expectsRelease || cached.Document.Version == 0) && !kind.ContentionPolicy.IsWatched(cached.Document.Content);
-        Task collecting = expectsRelease ? CollectAsync(s_maxDelay, clock) : Task.CompletedTask;
+        bool delays = expectsRelease && !_busyUntil.HasPassed(Clock);
+        Task collecting = delays ? CollectAsync(_busyUntil.Remaining(Clock), Clock) : Task.CompletedTask;
         Task checking = isDoubtful ? StopDelayIfReleasedAsync(cached, deadline) : Task.CompletedTask;
         await collecting;
         if (CurrentBatch.TrueForAll(static change => change.MayBeDelayed))
@@ -238,8 +250,6 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
     protected override bool IsUrgent(DocumentChange<T, TOutcome> change) => !change.MayBeDelayed;
 
-    protected override void Fail(Exception failure) => CurrentBatch.FailAll(failure);
-
     /// <summary>
     /// Removes and returns the cached state. The caller puts the new state back with <see cref="Cache"/> after its write; if it fails to,
     /// the next change reads the znode.
@@ -252,7 +262,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     private bool IsUsable([NotNullWhen(true)] CachedDocument? known) =>
-        known is not null && known.Session == Session && clock.GetElapsedTime(known.At) < s_cacheLifetime;
+        known is not null && known.Session == Session && Clock.GetElapsedTime(known.At) < s_cacheLifetime;
 
     /// <summary>Caches the state of the document after a read or a write.</summary>
     /// <param name="document">The state.</param>
@@ -263,7 +273,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     private CachedDocument? EntryFor(DocumentNode<T> document, ZooKeeperClient session)
     {
         bool mayBeCached = document.CanBeTrusted || (kind.Storage.IsUsuallyAbsent && document.Version is null);
-        return mayBeCached ? new(document, session, clock.GetTimestamp()) : null;
+        return mayBeCached ? new(document, session, Clock.GetTimestamp()) : null;
     }
 
     /// <summary>Replaces the cached state with a newer state that was read elsewhere.</summary>
@@ -271,7 +281,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     {
         if (Volatile.Read(ref _cached) is { } known && document.CanBeTrusted && known.Document.Zxid < document.Zxid)
         {
-            Interlocked.CompareExchange(ref _cached, new CachedDocument(document, known.Session, clock.GetTimestamp()), known);
+            Interlocked.CompareExchange(ref _cached, new CachedDocument(document, known.Session, Clock.GetTimestamp()), known);
         }
     }
 

@@ -3,7 +3,6 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Store;
-using LockService.Recipes.Store.Batching;
 using LockService.Recipes.Store.Batching.Writes;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
@@ -23,7 +22,7 @@ internal sealed class EnqueueBatcher(
     EnqueueWriter writer,
     TurnTaking turns,
     TimeProvider clock
-) : BatchingQueue<PendingEnqueue>(MaxWaitingBytes)
+) : WriteBatcher<PendingEnqueue>(MaxWaitingBytes, clock)
 {
     /// <summary>The limit on the memory of all waiting requests, in bytes.</summary>
     private const long MaxWaitingBytes = 64 * 1024 * 1024;
@@ -66,32 +65,16 @@ internal sealed class EnqueueBatcher(
     protected override void Fail(Exception failure)
     {
         queue.Invalidate(queue.Tail);
-        CurrentBatch.FailAll(failure);
+        base.Fail(failure);
     }
 
     /// <summary>Enqueues the current batch in one write, and retries after version conflicts.</summary>
-    protected override async Task ProcessBatchAsync()
-    {
-        while (true)
-        {
-            try
-            {
-                await EnqueueAsync();
-                return;
-            }
-            catch (QuotaExceededException e)
-            {
-                CurrentBatch.Reject(e);
-            }
-        }
-    }
-
-    private async Task EnqueueAsync()
+    protected override async Task WriteBatchAsync()
     {
         // Most deduplication keys are new, so the keys are read only after a write has failed on one of them.
         bool readsKeys = false;
         using Turn turn = turns.Begin(queue.Pointer);
-        while (CurrentBatch.KeepPending(clock))
+        while (CurrentBatch.KeepPending(Clock))
         {
             Deadline deadline = CurrentBatch.FirstDeadline();
             if (await turn.WaitAsync(deadline))
@@ -100,7 +83,7 @@ internal sealed class EnqueueBatcher(
 
                 // A turn is only one write, so include the requests that arrived while this writer waited for it.
                 ExtendBatch();
-                if (!CurrentBatch.KeepPending(clock))
+                if (!CurrentBatch.KeepPending(Clock))
                 {
                     return;
                 }
