@@ -15,8 +15,8 @@ internal static class LockNodes
     /// <summary>The lease znode names of a lock's holders, followed by those of its waiters in queue order.</summary>
     internal static async Task<IReadOnlyList<string>> ContendersAsync(this ZooKeeperClient client, string lockName)
     {
-        LeaseDocument queue = await client.QueueAsync(lockName);
-        return [.. queue.Holders.Select(holder => holder.Node), .. queue.Waiters.Select(waiter => waiter.Node)];
+        LeaseDocument document = await client.QueueAsync(lockName);
+        return [.. document.Holders.Select(holder => holder.Node), .. document.Waiters.Select(waiter => waiter.Node)];
     }
 
     /// <summary>Waits until a lock has this many holders and waiters in total.</summary>

@@ -21,7 +21,7 @@ internal static class CombinationMutants
                 Edits =
                 [
                     new(Recipes + "Leases/Model/LeaseDocument.cs", ".Drop(retry => retry.Converts == waiter.Converts)", ""),
-                    new(Recipes + "Leases/Waiting/Admission.cs", "|| request.IsConvertedIn(queues[0])", ""),
+                    new(Recipes + "Leases/Waiting/Admission.cs", "|| request.IsConvertedIn(documents[0])", ""),
                 ],
             },
             "multiLocks"
@@ -36,8 +36,8 @@ internal static class CombinationMutants
                 [
                     new(
                         Recipes + "Leases/Reading/LeaseFeed.cs",
-                        "(LeaseDocument queue, long position) = await CaptureAsync(PublishedQueue, cancellationToken);",
-                        "long position = Log.End; LeaseDocument queue = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);"
+                        "(LeaseDocument document, long position) = await CaptureAsync(PublishedDocument, cancellationToken);",
+                        "long position = Log.End; LeaseDocument document = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);"
                     ),
                 ],
             },

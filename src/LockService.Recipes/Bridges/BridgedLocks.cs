@@ -33,12 +33,12 @@ internal sealed class BridgedLocks(
     /// <inheritdoc cref="ExternalHolderReader"/>
     internal Task<LockState> DescribeAsync(
         LeaseResource resource,
-        LeaseDocument queue,
+        LeaseDocument document,
         LockState state,
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<string> leases = queue.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node);
+        IEnumerable<string> leases = document.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node);
         return Find(resource)?.DescribeAsync(state, leases, cancellationToken) ?? Task.FromResult(state);
     }
 

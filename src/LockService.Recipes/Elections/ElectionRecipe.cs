@@ -145,7 +145,7 @@ internal sealed class ElectionRecipe(
 
                 (_, LeaseDocument? changed, _) = await leaseStore.ChangeOneAsync(
                     lease.Resource,
-                    queue => queue.HolderOf(lease.Node) is null ? null : queue with { Value = text },
+                    document => document.HolderOf(lease.Node) is null ? null : document with { Value = text },
                     deadline,
                     record
                 );
@@ -189,8 +189,8 @@ internal sealed class ElectionRecipe(
             key,
             successor is null
                 ? null
-                : queue =>
-                    queue.NameSuccessor(
+                : document =>
+                    document.NameSuccessor(
                         candidate => candidate.Lease.Owner == successor && candidate.Lease.Principal == principal,
                         candidate => candidate.Lease.Owner == successor
                     )
@@ -262,7 +262,7 @@ internal sealed class ElectionRecipe(
         return leases.GrantAsync(asked.Key, async (record, deadline) =>
             lease is null
                 ? null
-                : await renewer.RenewWithQueueChangeAsync(lease, terms, record, queue => queue with { Value = asked.Value }, deadline)
+                : await renewer.RenewWithQueueChangeAsync(lease, terms, record, document => document with { Value = asked.Value }, deadline)
         );
     }
 
@@ -302,8 +302,8 @@ internal sealed class ElectionRecipe(
 
     /// <summary>The value that the leader last proclaimed; null if it still has the value from its campaign.</summary>
     private async Task<string?> ReadValueAsync(Lease lease) =>
-        await leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None) is { Value: var value } queue
-        && queue.HolderOf(lease.Node) is not null
+        await leaseStore.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None) is { Value: var value } document
+        && document.HolderOf(lease.Node) is not null
             ? value
             : null;
 }

@@ -38,8 +38,8 @@ internal sealed class LockParticipant(
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        LeaseDocument queue = leaseStore.Of(resource.Kind).Parse(nodes[0]);
-        State = await leaseReader.DescribeAsync(resource, queue, withWaiters: true, CancellationToken.None);
+        LeaseDocument document = leaseStore.Of(resource.Kind).Parse(nodes[0]);
+        State = await leaseReader.DescribeAsync(resource, document, withWaiters: true, CancellationToken.None);
         NodeData?[] after = await store.ReadAsync((client, token) => reads.GetDataAsync(client, Nodes, latest: true, token), deadline);
         IsInSnapshot = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }

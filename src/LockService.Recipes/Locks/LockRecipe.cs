@@ -244,8 +244,8 @@ internal sealed class LockRecipe(
     public async Task<FoundLease?> FindLeaseAsync(string name, string key, string text, CancellationToken cancellationToken)
     {
         LeaseResource resource = leases.Resource(name);
-        LeaseDocument queue = await leaseStore.Of(LeaseKind.Lock).ReadAsync(name, cancellationToken);
-        foreach (Holder holder in queue.Holders.Where(holder => Lease.IsNode(holder.Node)))
+        LeaseDocument document = await leaseStore.Of(LeaseKind.Lock).ReadAsync(name, cancellationToken);
+        foreach (Holder holder in document.Holders.Where(holder => Lease.IsNode(holder.Node)))
         {
             var lease = new Lease(resource, holder.Node);
             if (

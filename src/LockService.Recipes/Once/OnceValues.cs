@@ -71,11 +71,11 @@ internal sealed class OnceValues
     )
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(lease.Resource.Name);
-        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(lease.Resource.Name);
-        var loader = _terminator.Enlist(lease, [queue]);
+        DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(lease.Resource.Name);
+        var loader = _terminator.Enlist(lease, [loaderLock]);
         var computed = new ComputedValue(value, _sharedClock.Latest, (long)ttl.TotalMilliseconds);
         CommitResult? written = await _transactions.RunAsync(
-            [document, queue, loader],
+            [document, loaderLock, loader],
             () =>
             {
                 document.Apply(_ => new(true, computed, default));
@@ -92,14 +92,14 @@ internal sealed class OnceValues
     internal async Task<LeaseDocument> RemoveValueAndLoaderAsync(string key, IdempotencyRecord? record, Deadline deadline)
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(key);
-        DocumentParticipant<LeaseDocument?, bool> queue = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(key);
+        DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(key);
         (LeaseDocument replaced, CommitResult? written) = await _transactions.RunAsync(
-            [document, queue],
+            [document, loaderLock],
             () =>
             {
-                LeaseDocument before = queue.Current.Content ?? LeaseDocument.Empty;
+                LeaseDocument before = loaderLock.Current.Content ?? LeaseDocument.Empty;
                 bool hadValue = document.Apply(current => new(current.Content is not null, null, default)).IsEffective;
-                bool hadLoader = queue
+                bool hadLoader = loaderLock
                     .Apply(_ => new(before.Holders.Length > 0, ForceRelease.EndHolders(before).Advance(), true))
                     .IsEffective;
 

@@ -71,14 +71,14 @@ internal sealed class SemaphoreRecipe(
         ArgumentNullException.ThrowIfNull(condition);
         settings.ThrowIfInvalid();
         LeaseResource resource = leases.Resource(name);
-        (LeaseDocument Queue, long SetBy)? after = await idempotency.RunAsync<(LeaseDocument, long)?>(
+        (LeaseDocument Document, long SetBy)? after = await idempotency.RunAsync<(LeaseDocument, long)?>(
             key,
             async (record, deadline) =>
             {
                 var limit = new PermitLimit(settings.Limit, settings.Members, IsSet: true) { Account = StoreAccount.CurrentId };
                 (_, LeaseDocument? next, long zxid) = await leaseStore.ChangeOneAsync(
                     resource,
-                    queue => Holds(condition, queue) ? queue.SetLimit(limit).Advance() : null,
+                    document => Holds(condition, document) ? document.SetLimit(limit).Advance() : null,
                     deadline,
                     record,
                     endsWrite: true
@@ -88,7 +88,7 @@ internal sealed class SemaphoreRecipe(
             async (outcome, _) =>
                 ((await leaseStore.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None), outcome.Stat.CreatedZxid), true)
         );
-        if (after is not var (queue, setBy))
+        if (after is not var (document, setBy))
         {
             return null;
         }
@@ -96,7 +96,7 @@ internal sealed class SemaphoreRecipe(
         try
         {
             // Another request may have changed the settings since. The response, even to a retry, shows what this request set.
-            LockState current = await leaseReader.DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
+            LockState current = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
             return SemaphoreState.Of(current) with
             {
                 Version = setBy,
@@ -258,8 +258,8 @@ internal sealed class SemaphoreRecipe(
         ForceRelease.Targets? holders = null;
         if (force is not null)
         {
-            LeaseDocument queue = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
-            holders = await forceRelease.ReadLeasesAsync(resource, queue, deadline);
+            LeaseDocument current = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
+            holders = await forceRelease.ReadLeasesAsync(resource, current, deadline);
         }
 
         DocumentParticipant<LeaseDocument?, bool> document = leaseStore.Of(resource.Kind).Documents.Enlist(resource.Name);
@@ -312,25 +312,25 @@ internal sealed class SemaphoreRecipe(
         return result;
     }
 
-    private static RemoveResult DecideRemoval(LeaseDocument queue, StateCondition condition, bool isForced)
+    private static RemoveResult DecideRemoval(LeaseDocument document, StateCondition condition, bool isForced)
     {
-        if (!Holds(condition, queue))
+        if (!Holds(condition, document))
         {
-            return queue.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound;
+            return document.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound;
         }
 
-        if (queue.IsVacant)
+        if (document.IsVacant)
         {
             return RemoveResult.NotFound;
         }
 
-        bool isUsed = queue.Holders.Length + queue.Waiters.Length > 0;
+        bool isUsed = document.Holders.Length + document.Waiters.Length > 0;
         return isUsed && !isForced ? RemoveResult.InUse : RemoveResult.Removed;
     }
 
     /// <summary>Evaluates a precondition. A semaphore that was created implicitly by an acquire counts as not existing.</summary>
-    private static bool Holds(StateCondition condition, LeaseDocument queue) =>
-        queue.Limit is { IsSet: true, SetBy: var version }
+    private static bool Holds(StateCondition condition, LeaseDocument document) =>
+        document.Limit is { IsSet: true, SetBy: var version }
             ? condition.HoldsFor(true, version == 0 ? null : version)
             : condition.HoldsFor(false, null);
 

@@ -217,7 +217,7 @@ public sealed class CrossInstanceLeaseTests
             LeaseStore store = other.Get<LeaseStore>();
             await store.ChangeOneAsync(
                 store.Of(LeaseKind.Lock)["b"],
-                queue => queue.Leave(queue.Waiters[0].Node),
+                document => document.Leave(document.Waiters[0].Node),
                 other.Get<CommitPipelines>().NewDeadline()
             );
 

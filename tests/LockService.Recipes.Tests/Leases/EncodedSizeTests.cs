@@ -17,14 +17,14 @@ public sealed class EncodedSizeTests
     [InlineData(LockMode.Shared)]
     public void Queue_is_full_before_its_holders_and_waiters_exceed_a_znode(LockMode mode)
     {
-        LeaseDocument queue = LeaseDocument.Empty;
-        for (int i = 0; !queue.IsFull; i++)
+        LeaseDocument document = LeaseDocument.Empty;
+        for (int i = 0; !document.IsFull; i++)
         {
-            queue = queue.Enter(NewWaiter($"{i:D32}", mode)).Advance();
-            queue = queue with { Holders = [.. queue.Holders.Select(holder => holder with { Grant = null })] };
+            document = document.Enter(NewWaiter($"{i:D32}", mode)).Advance();
+            document = document with { Holders = [.. document.Holders.Select(holder => holder with { Grant = null })] };
         }
 
-        Assert.InRange(queue.ToBytes().Length, LeaseDocument.MaxBytes / 2, MaxZnodeBytes);
+        Assert.InRange(document.ToBytes().Length, LeaseDocument.MaxBytes / 2, MaxZnodeBytes);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class InvariantTests
             await Assert.ThrowsAsync<InvalidOperationException>(() =>
                 store.ChangeOneAsync(
                     store.Of(LeaseKind.Lock)["l"],
-                    queue => queue with { Holders = [.. queue.Holders, Holder.Of(second, members: null)] },
+                    document => document with { Holders = [.. document.Holders, Holder.Of(second, members: null)] },
                     instance.Get<CommitPipelines>().NewDeadline()
                 )
             );

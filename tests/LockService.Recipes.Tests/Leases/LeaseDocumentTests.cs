@@ -44,41 +44,41 @@ public sealed class LeaseDocumentTests
     [Fact]
     public void Multilock_waiter_at_the_front_reserves_the_lock_against_later_requests()
     {
-        LeaseDocument queue = LeaseDocument
+        LeaseDocument document = LeaseDocument
             .Empty.Enter(Newcomer("joint", 0) with { MustClaim = true })
             .Advance()
             .Enter(Newcomer("late", -1))
             .Advance();
 
-        Assert.Empty(queue.Holders);
-        Assert.True(queue.IsReadyFor("joint"));
-        Assert.False(queue.IsReadyFor("late"));
-        Assert.Equal("joint", Assert.Single(queue.Take("joint").Advance().Holders).Node);
-        Assert.Equal("late", Assert.Single(queue.Leave("joint").Advance().Holders).Node);
+        Assert.Empty(document.Holders);
+        Assert.True(document.IsReadyFor("joint"));
+        Assert.False(document.IsReadyFor("late"));
+        Assert.Equal("joint", Assert.Single(document.Take("joint").Advance().Holders).Node);
+        Assert.Equal("late", Assert.Single(document.Leave("joint").Advance().Holders).Node);
     }
 
     [Fact]
     public void Named_successor_goes_first_and_the_others_keep_their_order()
     {
-        LeaseDocument queue = Held("old", "first", "named", "last")
+        LeaseDocument document = Held("old", "first", "named", "last")
             .End(new LeaseEnd("old"))
             .NameSuccessor(waiter => waiter.Lease.Owner == "named")
             .Advance();
 
-        Assert.Empty(queue.Holders);
-        Assert.True(queue.IsReadyFor("named"));
-        Assert.Equal(["first", "named", "last"], queue.Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["first", "last"], queue.Take("named").Advance().Waiters.Select(waiter => waiter.Node));
+        Assert.Empty(document.Holders);
+        Assert.True(document.IsReadyFor("named"));
+        Assert.Equal(["first", "named", "last"], document.Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["first", "last"], document.Take("named").Advance().Waiters.Select(waiter => waiter.Node));
     }
 
     [Fact]
     public void Lock_delay_blocks_grants_until_it_ends()
     {
         var delay = new Holder("delay-1", "old", LockMode.Exclusive) { IsDelay = true };
-        LeaseDocument queue = Held("old", "next").End(new LeaseEnd("old") { Delay = delay }).Advance();
+        LeaseDocument document = Held("old", "next").End(new LeaseEnd("old") { Delay = delay }).Advance();
 
-        Assert.Equal("delay-1", Assert.Single(queue.Holders).Node);
-        Assert.Equal("next", Assert.Single(queue.End(new LeaseEnd("delay-1")).Advance().Holders).Node);
+        Assert.Equal("delay-1", Assert.Single(document.Holders).Node);
+        Assert.Equal("next", Assert.Single(document.End(new LeaseEnd("delay-1")).Advance().Holders).Node);
     }
 
     [Fact]
@@ -86,21 +86,21 @@ public sealed class LeaseDocumentTests
     {
         Waiter first = Newcomer("first", 0) with { Key = new("1/k", "", 600) };
         Waiter again = Newcomer("again", 0) with { Key = new("1/k", "", 600) };
-        LeaseDocument queue = Held("old").Enter(first).Enter(Newcomer("other", 0));
+        LeaseDocument document = Held("old").Enter(first).Enter(Newcomer("other", 0));
 
-        Assert.Equal(["again", "other"], queue.Pause("first", true).Enter(again).Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["again", "other"], queue.Enter(again).Pause("first", true).Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["other"], queue.Enter(again).End(new LeaseEnd("old")).Advance().Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["again", "other"], document.Pause("first", true).Enter(again).Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["again", "other"], document.Enter(again).Pause("first", true).Waiters.Select(waiter => waiter.Node));
+        Assert.Equal(["other"], document.Enter(again).End(new LeaseEnd("old")).Advance().Waiters.Select(waiter => waiter.Node));
     }
 
     [Fact]
     public void Each_pool_member_is_assigned_to_one_holder()
     {
-        LeaseDocument queue = LeaseDocument.Empty.SetLimit(new PermitLimit(3, ["a", "b", "c"], IsSet: true));
-        queue = queue.Enter(Newcomer("x", 2)).Enter(Newcomer("y", 1)).Enter(Newcomer("z", 1)).Advance();
+        LeaseDocument document = LeaseDocument.Empty.SetLimit(new PermitLimit(3, ["a", "b", "c"], IsSet: true));
+        document = document.Enter(Newcomer("x", 2)).Enter(Newcomer("y", 1)).Enter(Newcomer("z", 1)).Advance();
 
-        Assert.Equal(["a,b", "c"], queue.Holders.Select(holder => string.Join(',', holder.Members!)));
-        Assert.Equal(["c", "a"], queue.End(new LeaseEnd("x")).Advance().Holders.Select(holder => string.Join(',', holder.Members!)));
+        Assert.Equal(["a,b", "c"], document.Holders.Select(holder => string.Join(',', holder.Members!)));
+        Assert.Equal(["c", "a"], document.End(new LeaseEnd("x")).Advance().Holders.Select(holder => string.Join(',', holder.Members!)));
     }
 
     [Theory]
@@ -108,38 +108,38 @@ public sealed class LeaseDocumentTests
     [InlineData(true)]
     public void Oldest_waiter_is_served_after_being_overtaken_nine_times(bool mustClaim)
     {
-        LeaseDocument queue = Held("old").Enter(Newcomer("long", 0) with { MustClaim = mustClaim }).Enter(Newcomer("later", 0));
+        LeaseDocument document = Held("old").Enter(Newcomer("long", 0) with { MustClaim = mustClaim }).Enter(Newcomer("later", 0));
         var served = new List<string>();
         for (int i = 0; i < 25; i++)
         {
             // Add two high-priority waiters per grant, so that one is always waiting.
-            queue = queue
+            document = document
                 .Enter(Newcomer($"high {2 * i}", 0) with { Priority = 1 + (i % 9) })
                 .Enter(Newcomer($"high {(2 * i) + 1}", 0) with { Priority = 9 });
-            queue = queue.End(new LeaseEnd(queue.Holders[0].Node)).Advance();
-            queue = queue.IsReadyFor("long") ? queue.Take("long") : queue;
-            served.Add(Assert.Single(queue.Holders).Node);
+            document = document.End(new LeaseEnd(document.Holders[0].Node)).Advance();
+            document = document.IsReadyFor("long") ? document.Take("long") : document;
+            served.Add(Assert.Single(document.Holders).Node);
         }
 
         Assert.Equal((9, 19), (served.IndexOf("long"), served.IndexOf("later")));
-        Assert.Equal(["high 0", "high 2"], queue.Waiters.Take(2).Select(waiter => waiter.Node));
+        Assert.Equal(["high 0", "high 2"], document.Waiters.Take(2).Select(waiter => waiter.Node));
     }
 
     [Fact]
     public void Grants_in_one_write_each_count_towards_the_overtaking_limit()
     {
-        LeaseDocument queue = LeaseDocument
+        LeaseDocument document = LeaseDocument
             .Empty.SetLimit(new PermitLimit(12, Members: null, IsSet: true))
             .Enter(Newcomer("all", 12))
             .Advance()
             .Enter(Newcomer("low", 1));
-        queue = Enumerable.Range(0, 20).Aggregate(queue, (line, i) => line.Enter(Newcomer($"high {i}", 1) with { Priority = 5 }));
+        document = Enumerable.Range(0, 20).Aggregate(document, (line, i) => line.Enter(Newcomer($"high {i}", 1) with { Priority = 5 }));
 
-        queue = queue.End(new LeaseEnd("all")).Advance();
+        document = document.End(new LeaseEnd("all")).Advance();
 
-        Assert.Equal("low", queue.Holders[PriorityOrder.MaxOvertakings].Node);
-        Assert.Equal(12, queue.Holders.Length);
-        Assert.Equal(0, queue.Overtakings);
+        Assert.Equal("low", document.Holders[PriorityOrder.MaxOvertakings].Node);
+        Assert.Equal(12, document.Holders.Length);
+        Assert.Equal(0, document.Overtakings);
     }
 
     [Fact]
@@ -177,14 +177,14 @@ public sealed class LeaseDocumentTests
     [Fact]
     public void Queue_survives_serialization()
     {
-        LeaseDocument queue = Held("old", "next") with
+        LeaseDocument document = Held("old", "next") with
         {
             Value = "{\"a\":1}",
             Placeholder = "idle-1",
             Limit = new PermitLimit(2, ["a", "b"], IsSet: true, 7),
         };
 
-        Assert.Equal(queue.ToBytes(), LeaseDocument.Parse(queue.ToBytes())!.ToBytes());
+        Assert.Equal(document.ToBytes(), LeaseDocument.Parse(document.ToBytes())!.ToBytes());
         Assert.Null(LeaseDocument.Parse("something else"u8.ToArray()));
     }
 
@@ -198,11 +198,11 @@ public sealed class LeaseDocumentTests
     }
 
     /// <summary>Runs the remaining steps in every order and returns the number of orders.</summary>
-    private static int Explore(LeaseDocument queue, Step[] steps, List<string> came, Waiter[] callers, Dictionary<string, int>? explored)
+    private static int Explore(LeaseDocument document, Step[] steps, List<string> came, Waiter[] callers, Dictionary<string, int>? explored)
     {
         string state = explored is null
             ? ""
-            : $"{string.Join(',', steps)} {string.Join(',', came)} {Convert.ToBase64String(queue.ToBytes())}";
+            : $"{string.Join(',', steps)} {string.Join(',', came)} {Convert.ToBase64String(document.ToBytes())}";
         if (explored is not null && explored.TryGetValue(state, out int known))
         {
             return known;
@@ -221,25 +221,25 @@ public sealed class LeaseDocumentTests
             Step[] next = [.. steps];
             next[caller]++;
             string node = $"{caller}";
-            bool held = queue.HolderOf(node) is not null;
+            bool held = document.HolderOf(node) is not null;
             LeaseDocument after = (
                 next[caller] switch
                 {
-                    Step.Here => queue.Enter(callers[caller]),
-                    Step.Silent => queue.Pause(node, true),
-                    Step.Heard => queue.Pause(node, false),
-                    _ => held ? queue.End(new LeaseEnd(node)) : queue.Leave(node),
+                    Step.Here => document.Enter(callers[caller]),
+                    Step.Silent => document.Pause(node, true),
+                    Step.Heard => document.Pause(node, false),
+                    _ => held ? document.End(new LeaseEnd(node)) : document.Leave(node),
                 }
             ).Advance();
             List<string> order = next[caller] == Step.Here ? [.. came, node] : came;
-            AssertRules(queue, after, order);
+            AssertRules(document, after, order);
             ends += Explore(after, next, order, callers, explored);
         }
 
         if (isOver)
         {
-            Assert.Empty(queue.Holders);
-            Assert.Empty(queue.Waiters);
+            Assert.Empty(document.Holders);
+            Assert.Empty(document.Waiters);
             ends++;
         }
 
@@ -278,8 +278,8 @@ public sealed class LeaseDocumentTests
     }
 
     private static LeaseDocument Held(string holder, params string[] waiting) =>
-        waiting.Aggregate(LeaseDocument.Empty.Enter(Newcomer(holder, 0)).Advance(), (queue, node) =>
-            queue.Enter(Newcomer(node, 0)).Advance()
+        waiting.Aggregate(LeaseDocument.Empty.Enter(Newcomer(holder, 0)).Advance(), (document, node) =>
+            document.Enter(Newcomer(node, 0)).Advance()
         );
 
     private static Waiter Newcomer(string node, int wish) =>

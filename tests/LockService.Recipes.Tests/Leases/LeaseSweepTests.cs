@@ -146,11 +146,11 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             var sweep = here.Get<LeaseSweeps>().Create(LeaseKind.Lock);
             await Instances.GrantedAsync(here.Locks.AcquireAsync("report", s_long with { Mode = LockMode.Shared }, default));
             await sweep.RunAsync(default);
-            LeaseDocument queue = await site.Observer.QueueAsync("report");
+            LeaseDocument document = await site.Observer.QueueAsync("report");
             string lease = Lease.NewNode(LeaseKind.Lock);
             await site.Observer.SetDataAsync(
                 "/lockservice/locks/report",
-                (queue with { Holders = [.. queue.Holders, new Holder(lease, "nobody", LockMode.Shared)] }).ToBytes(),
+                (document with { Holders = [.. document.Holders, new Holder(lease, "nobody", LockMode.Shared)] }).ToBytes(),
                 -1
             );
             await site.Observer.CreateAsync(

@@ -168,10 +168,10 @@ public sealed class LockRaceTests
             var ownersSeen = new List<string>();
             await leases.ChangeAsync(
                 [leases.Of(LeaseKind.Lock)["read"], leases.Of(LeaseKind.Lock)["written"]],
-                queues =>
+                documents =>
                 {
-                    ownersSeen.Add(queues[0].Holders[0].Owner);
-                    return [queues[0], queues[1] with { Overtakings = 1 }];
+                    ownersSeen.Add(documents[0].Holders[0].Owner);
+                    return [documents[0], documents[1] with { Overtakings = 1 }];
                 },
                 stale.Get<CommitPipelines>().NewDeadline()
             );
@@ -206,8 +206,8 @@ public sealed class LockRaceTests
             LockGrant b = await Instances.GrantedAsync(holding.Locks.AcquireAsync("b", s_try, default));
             Task<AcquireResult> both = waiting.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_wait, default);
             await site.PassAsync(TimeSpan.FromSeconds(1));
-            LeaseDocument queue = await site.Observer.QueueAsync("a");
-            await site.Observer.SetDataAsync("/lockservice/locks/a", (queue with { Waiters = [] }).ToBytes(), -1);
+            LeaseDocument document = await site.Observer.QueueAsync("a");
+            await site.Observer.SetDataAsync("/lockservice/locks/a", (document with { Waiters = [] }).ToBytes(), -1);
 
             Assert.Single(waiting.Get<LocalWaiters>().All).Notify(WaiterNotification.Offered);
             await site.PassAsync(TimeSpan.FromSeconds(1));

@@ -16,15 +16,15 @@ public sealed class MultiLockOrderTests
         Waiter original = NewWaiter("original", key: "k");
         Waiter other = NewWaiter("other", key: "j");
         Waiter retry = NewWaiter("retry", key: "k");
-        LeaseDocument[] queues =
+        LeaseDocument[] documents =
         [
             new() { Waiters = [original, other, retry] },
             new() { Waiters = [original, other, retry with { IsPaused = isRetryPausedInOne }] },
         ];
 
-        LeaseDocument[] paused = Admission.Pause("original", queues, isPaused: true);
+        LeaseDocument[] paused = Admission.Pause("original", documents, isPaused: true);
 
-        Assert.All(paused, queue => Assert.Equal(order, string.Join(' ', queue.Waiters.Select(waiter => waiter.Node))));
+        Assert.All(paused, document => Assert.Equal(order, string.Join(' ', document.Waiters.Select(waiter => waiter.Node))));
     }
 
     private static Waiter NewWaiter(string node, string key) =>

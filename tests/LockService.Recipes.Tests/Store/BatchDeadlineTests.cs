@@ -1,7 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
-using LockService.Recipes.Store;
 using LockService.Simulation.Network;
 using LockService.Simulation.Scenarios;
 using Xunit;

@@ -149,13 +149,13 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLocks con
         bool[] current = await Task.WhenAll(
             edges.Select(async edge =>
             {
-                LeaseDocument queue = await leaseStore.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellationToken);
-                return IsIn(queue, edge.Waiter) && IsIn(queue, edge.Blocker);
+                LeaseDocument document = await leaseStore.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellationToken);
+                return IsIn(document, edge.Waiter) && IsIn(document, edge.Blocker);
             })
         );
         return Array.TrueForAll(current, entry => entry);
     }
 
-    private static bool IsIn(LeaseDocument queue, string node) =>
-        queue.HolderOf(node) is not null || queue.Waiters.Any(waiter => waiter.Node == node);
+    private static bool IsIn(LeaseDocument document, string node) =>
+        document.HolderOf(node) is not null || document.Waiters.Any(waiter => waiter.Node == node);
 }

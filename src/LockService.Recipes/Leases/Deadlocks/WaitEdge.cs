@@ -13,12 +13,12 @@ internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, Lock
     /// Returns the edges of one queue: from each waiter to the incompatible holders and to the waiters directly ahead of it. Edges to
     /// waiters further ahead follow transitively, and would make the graph quadratic in size.
     /// </summary>
-    internal static IEnumerable<WaitEdge> Of(string name, LeaseDocument queue, DateTimeOffset now)
+    internal static IEnumerable<WaitEdge> Of(string name, LeaseDocument document, DateTimeOffset now)
     {
         var before = new List<Waiter>();
-        foreach (Waiter waiter in queue.InGrantOrder)
+        foreach (Waiter waiter in document.InGrantOrder)
         {
-            IEnumerable<(string Node, string Owner, bool Holds)> blocking = queue
+            IEnumerable<(string Node, string Owner, bool Holds)> blocking = document
                 .Holders.Where(holder => !holder.IsDelay && holder.Node != waiter.Converts && IsBlocked(waiter, holder.Mode))
                 .Select(ahead => (ahead.Node, ahead.Owner, true))
                 .Concat(before.Where(ahead => IsBlocked(waiter, ahead.Lease.Mode)).Select(ahead => (ahead.Node, ahead.Lease.Owner, false)));

@@ -48,8 +48,8 @@ internal sealed class LeaseExpiry(
     /// <summary>Deletes an expired lease znode if its queue does not list it.</summary>
     private async Task RemoveStrayAsync(Lease lease, int version)
     {
-        LeaseDocument queue = await leaseStore.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None);
-        if (queue.HolderOf(lease.Node) is null)
+        LeaseDocument document = await leaseStore.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None);
+        if (document.HolderOf(lease.Node) is null)
         {
             var write = new AtomicWrite(lease.Resource.Path);
             (await bindings.ReadAsync(lease.Path, pipelines.NewDeadline())).AddTo(write);

@@ -28,16 +28,18 @@ internal sealed class LeaseScanner(
         IReadOnlySet<string>? sessions = null;
         await foreach (var batch in directory.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
         {
-            (string Path, LeaseDocument Queue)[] current =
+            (string Path, LeaseDocument Document)[] current =
             [
                 .. batch.Select(entry => (directory.PathOf(entry.Name), entry.Document.Content!)),
             ];
-            IEnumerable<string> leases = current.SelectMany(entry => ExpiringChildren(entry.Queue).Select(node => $"{entry.Path}/{node}"));
+            IEnumerable<string> leases = current.SelectMany(entry =>
+                ExpiringChildren(entry.Document).Select(node => $"{entry.Path}/{node}")
+            );
             await znodes.ObserveAsync(leases, repairsMissing: true, cancellationToken);
-            foreach ((string path, LeaseDocument queue) in current.Where(entry => entry.Queue.Waiters.Length > 0))
+            foreach ((string path, LeaseDocument document) in current.Where(entry => entry.Document.Waiters.Length > 0))
             {
                 sessions ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
-                if (queue.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))
+                if (document.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))
                 {
                     await recovery.RecoverAsync(LeaseResource.At(path));
                 }
@@ -66,9 +68,9 @@ internal sealed class LeaseScanner(
         }
     }
 
-    private static IEnumerable<string> ExpiringChildren(LeaseDocument queue)
+    private static IEnumerable<string> ExpiringChildren(LeaseDocument document)
     {
-        IEnumerable<string> leases = queue.Holders.Select(holder => holder.Node);
-        return queue.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
+        IEnumerable<string> leases = document.Holders.Select(holder => holder.Node);
+        return document.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
     }
 }

@@ -60,11 +60,11 @@ internal sealed class Renewer(
         Deadline deadline
     )
     {
-        DocumentParticipant<LeaseDocument?, bool> queue = EnlistQueue(lease);
+        DocumentParticipant<LeaseDocument?, bool> document = EnlistDocument(lease);
 
         // A write from cached state may first pause for another instance's turn, and that pause would count against the lease's TTL.
-        queue.IgnoresCache = true;
-        return RunWithQueueAsync(NewRenewal(lease, terms, record), queue, change, deadline, CancellationToken.None);
+        document.IgnoresCache = true;
+        return RunWithDocumentAsync(NewRenewal(lease, terms, record), document, change, deadline, CancellationToken.None);
     }
 
     /// <summary>
@@ -117,33 +117,33 @@ internal sealed class Renewer(
             }
         }
 
-        return await RunWithQueueAsync(renewal, EnlistQueue(renewal.Lease), queue => queue, deadline, cancellationToken);
+        return await RunWithDocumentAsync(renewal, EnlistDocument(renewal.Lease), document => document, deadline, cancellationToken);
     }
 
-    private DocumentParticipant<LeaseDocument?, bool> EnlistQueue(Lease lease) =>
+    private DocumentParticipant<LeaseDocument?, bool> EnlistDocument(Lease lease) =>
         leaseStore.Of(lease.Resource.Kind).Documents.Enlist(lease.Resource.Name);
 
     /// <summary>Renews the lease, applies the change to the queue, and raises the TTL that the queue lists if necessary.</summary>
-    private async Task<LockGrant?> RunWithQueueAsync(
+    private async Task<LockGrant?> RunWithDocumentAsync(
         Renewal renewal,
-        DocumentParticipant<LeaseDocument?, bool> queue,
+        DocumentParticipant<LeaseDocument?, bool> document,
         Func<LeaseDocument, LeaseDocument> change,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        CommitResult? written = await transactions.RunAsync([queue, renewal], Decide, _ => { }, deadline, cancellationToken);
+        CommitResult? written = await transactions.RunAsync([document, renewal], Decide, _ => { }, deadline, cancellationToken);
         return written is null ? null : Complete(renewal);
 
         bool Decide()
         {
-            if (renewal.Prepared is null || queue.Current.Content?.HolderOf(renewal.Lease.Node) is null)
+            if (renewal.Prepared is null || document.Current.Content?.HolderOf(renewal.Lease.Node) is null)
             {
                 return false;
             }
 
             long ttlMs = renewal.Prepared.Held.Record.ListedTtlMs;
-            return queue.Apply(current => new(true, change(current.Content!).RaiseTtl(renewal.Lease.Node, ttlMs), true)).IsEffective;
+            return document.Apply(current => new(true, change(current.Content!).RaiseTtl(renewal.Lease.Node, ttlMs), true)).IsEffective;
         }
     }
 

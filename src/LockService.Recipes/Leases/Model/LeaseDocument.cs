@@ -134,21 +134,21 @@ internal sealed record LeaseDocument : StoredRecord
     }
 
     /// <summary>Creates a semaphore implicitly if the request names a limit, and checks the request against the limit.</summary>
-    /// <param name="queue">The semaphore's queue.</param>
+    /// <param name="document">The semaphore's holders and waiters.</param>
     /// <param name="permits">The requested permits.</param>
     /// <param name="wanted">The limit that the request expects, or null.</param>
     /// <returns>
     /// False if the semaphore does not exist and the request names no limit, if its limit differs from <paramref name="wanted"/>, or if the
     /// request asks for more permits than the limit.
     /// </returns>
-    internal static bool TryPrepare(ref LeaseDocument queue, int permits, int? wanted)
+    internal static bool TryPrepare(ref LeaseDocument document, int permits, int? wanted)
     {
-        if (queue.Limit is null && wanted is { } first)
+        if (document.Limit is null && wanted is { } first)
         {
-            queue = queue with { Limit = new PermitLimit(first, Members: null, IsSet: false) };
+            document = document with { Limit = new PermitLimit(first, Members: null, IsSet: false) };
         }
 
-        return queue.Limit is { } limit && (wanted ?? limit.Permits) == limit.Permits && permits <= limit.Permits;
+        return document.Limit is { } limit && (wanted ?? limit.Permits) == limit.Permits && permits <= limit.Permits;
     }
 
     /// <summary>

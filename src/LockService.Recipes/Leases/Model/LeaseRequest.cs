@@ -91,7 +91,8 @@ internal sealed record LeaseRequest
             };
 
     /// <summary>Whether the request is a conversion whose lease already has the wanted mode, for example through an earlier attempt.</summary>
-    internal bool IsConvertedIn(LeaseDocument queue) => Conversion is not null && queue.HolderOf(Conversion.Lease.Node)?.Mode == Modes[0];
+    internal bool IsConvertedIn(LeaseDocument document) =>
+        Conversion is not null && document.HolderOf(Conversion.Lease.Node)?.Mode == Modes[0];
 
     /// <summary>The request's entry in the queue of one of its resources.</summary>
     internal Waiter WaiterAt(int resource, string session) =>

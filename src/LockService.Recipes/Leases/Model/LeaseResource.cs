@@ -30,7 +30,7 @@ internal sealed class LeaseResource(string root, LeaseKind kind, string name)
     internal string Child(string node) => $"{Path}/{node}";
 
     /// <summary>The znodes of the leases and lock delays in a state of this resource.</summary>
-    internal IEnumerable<string> HolderPaths(LeaseDocument queue) => queue.Holders.Select(holder => Child(holder.Node));
+    internal IEnumerable<string> HolderPaths(LeaseDocument document) => document.Holders.Select(holder => Child(holder.Node));
 
     /// <summary>Returns the parent path, such as the resource of a lease.</summary>
     internal static string PathOf(string lease) => lease[..lease.LastIndexOf('/')];

@@ -56,7 +56,7 @@ internal sealed partial class LeaseRepair(
                 OnCommit = written => OnRepaired(path, children, written),
             };
             write.SetData(LeaseResource.PathOf(path), damage.Directory.Data, damage.Directory.Stat.Version);
-            using (write.ChargeTo(damage.Queue.Account, QuotaClass.Exempt))
+            using (write.ChargeTo(damage.Document.Account, QuotaClass.Exempt))
             {
                 write.SetData(path, MarkReplaced(damage, children).ToBytes(), damage.Stat.Version);
             }
@@ -72,11 +72,14 @@ internal sealed partial class LeaseRepair(
     {
         // The write that created a lost znode also changed the queue, so the lost znode's czxid is at most the queue's mzxid.
         long zxid = damage.Stat.ModifiedZxid;
-        LeaseDocument queue = damage.Queue.AsCommitted(zxid);
+        LeaseDocument document = damage.Document.AsCommitted(zxid);
         HashSet<string> replaced = [.. children.Select(child => LeaseResource.NameOf(child.Path))];
-        return queue with
+        return document with
         {
-            Holders = [.. queue.Holders.Select(holder => replaced.Contains(holder.Node) ? holder with { ReplacedAfter = zxid } : holder)],
+            Holders =
+            [
+                .. document.Holders.Select(holder => replaced.Contains(holder.Node) ? holder with { ReplacedAfter = zxid } : holder),
+            ],
         };
     }
 
@@ -88,7 +91,7 @@ internal sealed partial class LeaseRepair(
             new ReadBatch().GetData(path).GetChildren(path).GetData(LeaseResource.PathOf(path)),
             cancellationToken
         );
-        if (read.Data(0) is not { } node || LeaseDocument.Parse(node.Data) is not { } queue)
+        if (read.Data(0) is not { } node || LeaseDocument.Parse(node.Data) is not { } document)
         {
             return null;
         }
@@ -96,16 +99,16 @@ internal sealed partial class LeaseRepair(
         HashSet<string> present = [.. read.Children(1) ?? []];
         List<MissingChild> missing =
         [
-            .. queue
+            .. document
                 .Holders.Where(holder => !present.Contains(holder.Node))
                 .Select(holder => new MissingChild($"{path}/{holder.Node}", holder.ToReplacement(lifetime.Id, clock.GetUtcNow()))),
         ];
-        if (queue.Placeholder is { } placeholder && !present.Contains(placeholder))
+        if (document.Placeholder is { } placeholder && !present.Contains(placeholder))
         {
             missing.Add(new MissingChild($"{path}/{placeholder}", Placeholder.RecordOf(placeholder, lifetime.Id)));
         }
 
-        return missing.Count == 0 ? null : new Damage(read.Data(2)!, queue, node.Stat, missing);
+        return missing.Count == 0 ? null : new Damage(read.Data(2)!, document, node.Stat, missing);
     }
 
     private void OnRepaired(string path, MissingChild[] children, CommitResult written)
@@ -120,10 +123,10 @@ internal sealed partial class LeaseRepair(
     }
 
     /// <param name="Directory">The parent of the queue's znode.</param>
-    /// <param name="Queue">The stored queue.</param>
+    /// <param name="Document">The stored queue.</param>
     /// <param name="Stat">The queue's stat.</param>
     /// <param name="Missing">The children that were missing at that version.</param>
-    private sealed record Damage(NodeData Directory, LeaseDocument Queue, Stat Stat, List<MissingChild> Missing);
+    private sealed record Damage(NodeData Directory, LeaseDocument Document, Stat Stat, List<MissingChild> Missing);
 
     private sealed record MissingChild(string Path, LeaseRecord Replacement);
 

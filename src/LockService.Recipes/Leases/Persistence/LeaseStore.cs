@@ -27,11 +27,11 @@ internal sealed class LeaseStore
             var documents = new DocumentKind<LeaseDocument?, bool>(
                 kind.Folder,
                 data => LeaseDocument.Parse(data),
-                queue => queue!.ToBytes(),
+                document => document!.ToBytes(),
                 LeaseRecordJson.Default.Boolean
             )
             {
-                IsVacant = queue => queue is null or { IsVacant: true },
+                IsVacant = document => document is null or { IsVacant: true },
                 ContentPolicy = content,
                 ContentionPolicy = content,
                 Storage = storage,
@@ -54,7 +54,7 @@ internal sealed class LeaseStore
         IReadOnlyList<LeaseResource> resources,
         Func<LeaseDocument[], LeaseDocument[]> decide,
         Deadline deadline
-    ) => (await ChangeAsync<bool>(resources, queues => (true, decide(queues)), deadline)).Change;
+    ) => (await ChangeAsync<bool>(resources, documents => (true, decide(documents)), deadline)).Change;
 
     /// <summary>Changes the queues of one or several resources atomically. It cannot be cancelled, and ends by the deadline.</summary>
     /// <param name="resources">The resources, sorted by name.</param>

@@ -39,13 +39,13 @@ internal sealed class ParkedWaiters(
     private readonly ConcurrentDictionary<string, bool> _timed = new();
 
     /// <summary>Parks a waiter that is already paused.</summary>
-    internal static LeaseDocument Park(LeaseDocument queue, string node) =>
-        queue.Update(node, waiter => waiter with { Session = ParkedSession });
+    internal static LeaseDocument Park(LeaseDocument document, string node) =>
+        document.Update(node, waiter => waiter with { Session = ParkedSession });
 
     /// <summary>Schedules the removal of the parked waiters in a queue.</summary>
-    internal void Observe(LeaseResource resource, LeaseDocument queue)
+    internal void Observe(LeaseResource resource, LeaseDocument document)
     {
-        foreach (Waiter waiter in queue.Waiters.Where(waiter => waiter.Session == ParkedSession))
+        foreach (Waiter waiter in document.Waiters.Where(waiter => waiter.Session == ParkedSession))
         {
             if (!_timed.TryAdd(waiter.Node, true))
             {
@@ -72,7 +72,7 @@ internal sealed class ParkedWaiters(
             : (await leaseStore.Of(resource.Kind).ReadAsync(primary, CancellationToken.None)).WaiterOf(waiter.Node);
         await leaseStore.ChangeAsync(
             first?.Lease.Locks is { } locks ? [.. locks.Select(member => resource.Sibling(member.Name))] : [resource],
-            queues => Array.ConvertAll(queues, queue => queue.Leave(waiter.Node)),
+            documents => Array.ConvertAll(documents, document => document.Leave(waiter.Node)),
             pipelines.NewDeadline()
         );
         _timed.TryRemove(waiter.Node, out _);

@@ -27,25 +27,25 @@ internal sealed class WaiterRecovery(
         HashSet<string> deadSessions = [.. seen.Waiters.Select(waiter => waiter.Session)];
         deadSessions.Remove(ParkedWaiters.ParkedSession);
         deadSessions.ExceptWith(await liveness.ListAliveAsync(deadline));
-        await leaseStore.ChangeOneAsync(resource, queue => Recover(queue, deadSessions), deadline);
+        await leaseStore.ChangeOneAsync(resource, document => Recover(document, deadSessions), deadline);
     }
 
     /// <returns>Null if nothing changes.</returns>
-    private static LeaseDocument? Recover(LeaseDocument queue, HashSet<string> deadSessions)
+    private static LeaseDocument? Recover(LeaseDocument document, HashSet<string> deadSessions)
     {
-        if (ReferenceEquals(queue, LeaseDocument.Empty))
+        if (ReferenceEquals(document, LeaseDocument.Empty))
         {
             return null;
         }
 
-        LeaseDocument next = queue;
-        Waiter[] alive = Array.FindAll(queue.Waiters, waiter => !deadSessions.Contains(waiter.Session));
-        if (queue.Holders.Length == 0 || queue.HasUnsavedRemovals || alive.Length < queue.Waiters.Length)
+        LeaseDocument next = document;
+        Waiter[] alive = Array.FindAll(document.Waiters, waiter => !deadSessions.Contains(waiter.Session));
+        if (document.Holders.Length == 0 || document.HasUnsavedRemovals || alive.Length < document.Waiters.Length)
         {
             // A waiter that should take the lease itself may not have done so. Clear IsOffered, so that Advance decides again who is
             // next. Clear IsSuccessor, so that a named successor that does not respond stops blocking the election. Clear Placeholder, so
             // that the write creates a new placeholder with a new TTL if the queue still has no holder.
-            next = queue with
+            next = document with
             {
                 Placeholder = null,
                 Waiters = Array.ConvertAll(alive, waiter => waiter with { IsOffered = false, IsSuccessor = false }),
@@ -53,6 +53,6 @@ internal sealed class WaiterRecovery(
         }
 
         next = next.Advance();
-        return ReferenceEquals(next, queue) ? null : next;
+        return ReferenceEquals(next, document) ? null : next;
     }
 }

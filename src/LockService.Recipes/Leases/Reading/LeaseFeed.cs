@@ -29,7 +29,7 @@ internal sealed class LeaseFeed<TEvent>(
     private readonly Dictionary<string, KnownLease> _known = [];
     private readonly Dictionary<string, LockEventType> _reasons = [];
     private HashSet<string> _waiting = [];
-    private LeaseDocument _queue = LeaseDocument.Empty;
+    private LeaseDocument _document = LeaseDocument.Empty;
     private Deadline _nextPrioritization;
 
     protected override TEvent Resync => translate(new LockEvent(LockEventType.Resync, resource.Name))!;
@@ -37,8 +37,8 @@ internal sealed class LeaseFeed<TEvent>(
     /// <summary>Returns a resync event with the state that the published events describe, and its position in the log.</summary>
     internal async Task<(TEvent? Snapshot, long Position)> ReadSnapshotAsync(CancellationToken cancellationToken)
     {
-        (LeaseDocument queue, long position) = await CaptureAsync(PublishedQueue, cancellationToken);
-        LockState state = await leaseReader.DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
+        (LeaseDocument document, long position) = await CaptureAsync(PublishedDocument, cancellationToken);
+        LockState state = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
         return (translate(new LockEvent(LockEventType.Resync, resource.Name) { State = state }), position);
     }
 
@@ -48,8 +48,8 @@ internal sealed class LeaseFeed<TEvent>(
     {
         _known.Clear();
         _reasons.Clear();
-        _queue = QueueIn(nodes.GetValueOrDefault(""));
-        _waiting = [.. _queue.Waiters.Select(waiter => waiter.Node)];
+        _document = DocumentIn(nodes.GetValueOrDefault(""));
+        _waiting = [.. _document.Waiters.Select(waiter => waiter.Node)];
         foreach ((string name, NodeData node) in nodes)
         {
             if (Lease.IsNode(name) && LeaseRecord.Parse(node.Data) is { } record)
@@ -64,7 +64,7 @@ internal sealed class LeaseFeed<TEvent>(
         NodeData? node = nodes.GetValueOrDefault(name);
         if (name.Length == 0)
         {
-            ApplyQueue(QueueIn(node));
+            ApplyDocument(DocumentIn(node));
         }
         else if (LeaseEndNotice.Parse(name) is (var ended, var reason))
         {
@@ -132,45 +132,49 @@ internal sealed class LeaseFeed<TEvent>(
     }
 
     /// <summary>The queue with the holders whose grants were published. The queue that was read last can be ahead of the events.</summary>
-    private LeaseDocument PublishedQueue()
+    private LeaseDocument PublishedDocument()
     {
-        IEnumerable<Holder> leases = _queue
+        IEnumerable<Holder> leases = _document
             .Holders.Select(holder => holder.Node)
             .Union(_known.Keys)
             .Where(_known.ContainsKey)
             .Select(node => _known[node].ToHolder());
-        return _queue with
+        return _document with
         {
-            Holders = [.. leases, .. _queue.Holders.Where(holder => holder.IsDelay)],
+            Holders = [.. leases, .. _document.Holders.Where(holder => holder.IsDelay)],
             Value = _known.Values.FirstOrDefault()?.Value,
         };
     }
 
     /// <summary>Publishes events for new waiters, for a leader's new value and for a converted lease's new token.</summary>
-    private void ApplyQueue(LeaseDocument queue)
+    private void ApplyDocument(LeaseDocument document)
     {
-        foreach (Waiter waiter in queue.Waiters.Where(waiter => !_waiting.Contains(waiter.Node)))
+        foreach (Waiter waiter in document.Waiters.Where(waiter => !_waiting.Contains(waiter.Node)))
         {
             Publish(LockEventType.Queued, new KnownLease(waiter.Node, waiter.Lease));
         }
 
-        _waiting = [.. queue.Waiters.Select(waiter => waiter.Node)];
-        if (queue.Holders is [{ } holder] && _known.TryGetValue(holder.Node, out KnownLease? known))
+        _waiting = [.. document.Waiters.Select(waiter => waiter.Node)];
+        if (document.Holders is [{ } holder] && _known.TryGetValue(holder.Node, out KnownLease? known))
         {
-            Announce(known, queue.Value);
+            Announce(known, document.Value);
         }
 
         // A read after a renewal can already show a later conversion, whose token is only in the queue.
         foreach (KnownLease converted in _known.Values.Where(lease => lease.Record.IsConverted))
         {
-            if (queue.HolderOf(converted.Node) is { } current && current.Mode == converted.Record.Mode && current.Token != converted.Token)
+            if (
+                document.HolderOf(converted.Node) is { } current
+                && current.Mode == converted.Record.Mode
+                && current.Token != converted.Token
+            )
             {
                 converted.Token = current.Token;
                 Publish(LockEventType.Renewed, converted);
             }
         }
 
-        _queue = queue;
+        _document = document;
     }
 
     private void Announce(KnownLease holder, string? value)
@@ -183,7 +187,7 @@ internal sealed class LeaseFeed<TEvent>(
     }
 
     /// <summary>Parses the queue in the resource's znode. Returns the empty queue for a group, whose znode contains none.</summary>
-    private LeaseDocument QueueIn(NodeData? node) =>
+    private LeaseDocument DocumentIn(NodeData? node) =>
         resource.Kind == LeaseKind.Group ? LeaseDocument.Empty : leaseStore.Of(resource.Kind).Parse(node);
 
     private KnownLease Track(string name, NodeData node, LeaseRecord record)
@@ -196,9 +200,9 @@ internal sealed class LeaseFeed<TEvent>(
 
         return new KnownLease(name, record)
         {
-            Token = record.IsConverted ? _queue.HolderOf(name)?.Token : node.Stat.CreatedZxid,
+            Token = record.IsConverted ? _document.HolderOf(name)?.Token : node.Stat.CreatedZxid,
             Version = node.Stat.Version,
-            Value = (_known.GetValueOrDefault(name)?.Value ?? _queue.Value) ?? record.Value,
+            Value = (_known.GetValueOrDefault(name)?.Value ?? _document.Value) ?? record.Value,
             IsWarned = record.TtlMs == 0,
         };
     }

@@ -49,7 +49,7 @@ internal sealed class LeaseListing(LeaseStore leaseStore, LeaseReader leaseReade
     /// Whether a resource appears in the list. A lock in its lock delay or minimum hold is listed although it has no holder, because it
     /// cannot be acquired and counts against the quotas.
     /// </summary>
-    private bool IsListed(LeaseDocument? queue) =>
-        queue is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] }
-        || (kind == LeaseKind.Lock && queue is { Holders.Length: > 0 });
+    private bool IsListed(LeaseDocument? document) =>
+        document is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] }
+        || (kind == LeaseKind.Lock && document is { Holders.Length: > 0 });
 }

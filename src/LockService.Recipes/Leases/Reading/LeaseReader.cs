@@ -40,44 +40,44 @@ internal sealed class LeaseReader(
     internal async Task<LockState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
     {
         LeaseDirectory directory = leaseStore.Of(resource.Kind);
-        LeaseDocument queue = await directory.ReadAsync(resource.Name, cancellationToken);
-        LockState state = await DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
-        if (!await overdue.TryExpireAsync(resource.HolderPaths(queue), cancellationToken))
+        LeaseDocument document = await directory.ReadAsync(resource.Name, cancellationToken);
+        LockState state = await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
+        if (!await overdue.TryExpireAsync(resource.HolderPaths(document), cancellationToken))
         {
             return state;
         }
 
-        queue = await directory.ReadAsync(resource.Name, cancellationToken);
-        return await DescribeAsync(resource, queue, withWaiters: true, cancellationToken);
+        document = await directory.ReadAsync(resource.Name, cancellationToken);
+        return await DescribeAsync(resource, document, withWaiters: true, cancellationToken);
     }
 
     /// <summary>Reads the leases of a queue's holders, and builds the resource's state.</summary>
     internal async Task<LockState> DescribeAsync(
         LeaseResource resource,
-        LeaseDocument queue,
+        LeaseDocument document,
         bool withWaiters,
         CancellationToken cancellationToken
-    ) => (await DescribeAsync([(resource, queue)], withWaiters, cancellationToken))[0];
+    ) => (await DescribeAsync([(resource, document)], withWaiters, cancellationToken))[0];
 
     /// <summary>Builds the states of several resources, reading all their leases in one batch.</summary>
     internal async Task<LockState[]> DescribeAsync(
-        IReadOnlyList<(LeaseResource Resource, LeaseDocument Queue)> queues,
+        IReadOnlyList<(LeaseResource Resource, LeaseDocument Document)> documents,
         bool withWaiters,
         CancellationToken cancellationToken
     )
     {
         (LeaseResource Resource, Holder Holder)[] holders =
         [
-            .. queues.SelectMany(entry => entry.Queue.Holders.Take(MaxListedHolders).Select(holder => (entry.Resource, holder))),
+            .. documents.SelectMany(entry => entry.Document.Holders.Take(MaxListedHolders).Select(holder => (entry.Resource, holder))),
         ];
         ILookup<string, SeenHolder> leases = holders
             .Zip(await znodes.ReadAsync([.. holders.Select(entry => entry.Resource.Child(entry.Holder.Node))], cancellationToken))
             .ToLookup(pair => pair.First.Resource.Name, pair => new SeenHolder(pair.First.Holder, pair.Second));
         return await Task.WhenAll(
-            queues.Select(entry =>
+            documents.Select(entry =>
             {
-                LockState state = Describe(entry.Resource, entry.Queue, [.. leases[entry.Resource.Name]], withWaiters);
-                return addExternalHolders(entry.Resource, entry.Queue, state, cancellationToken);
+                LockState state = Describe(entry.Resource, entry.Document, [.. leases[entry.Resource.Name]], withWaiters);
+                return addExternalHolders(entry.Resource, entry.Document, state, cancellationToken);
             })
         );
     }
@@ -96,8 +96,8 @@ internal sealed class LeaseReader(
 
         async Task<Holder?> FindHolderAsync()
         {
-            LeaseDocument queue = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
-            return Array.Find(queue.Holders, holder => holder.Token == token && !holder.IsDelay);
+            LeaseDocument document = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);
+            return Array.Find(document.Holders, holder => holder.Token == token && !holder.IsDelay);
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class LeaseReader(
     private async Task<long?> TokenAsync(Lease lease) =>
         (await leaseStore.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None)).HolderOf(lease.Node)?.Token;
 
-    private LockState Describe(LeaseResource resource, LeaseDocument queue, SeenHolder[] holders, bool withWaiters)
+    private LockState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
     {
         DateTimeOffset now = clock.GetUtcNow();
         SeenHolder? delay = holders
@@ -176,16 +176,20 @@ internal sealed class LeaseReader(
             .MaxBy(entry => Remaining(resource, entry.Holder.Node, entry.Lease));
         return new LockState(
             resource.Name,
-            [.. holders.Where(entry => !entry.Holder.IsDelay).Select(entry => Describe(resource, entry.Holder, entry.Lease, queue.Value))],
-            withWaiters ? [.. queue.InGrantOrder.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
-            queue.Waiters.Length
+            [
+                .. holders
+                    .Where(entry => !entry.Holder.IsDelay)
+                    .Select(entry => Describe(resource, entry.Holder, entry.Lease, document.Value)),
+            ],
+            withWaiters ? [.. document.InGrantOrder.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
+            document.Waiters.Length
         )
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
             LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,
-            UnlistedHolders = queue.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
-            Limit = queue.Limit,
-            Held = queue.Held,
+            UnlistedHolders = document.Holders.Skip(MaxListedHolders).Count(holder => !holder.IsDelay),
+            Limit = document.Limit,
+            Held = document.Held,
         };
 
         LockWaiter DescribeWaiter(Waiter waiter, int index)
@@ -226,7 +230,7 @@ internal sealed class LeaseReader(
 /// </summary>
 internal delegate Task<LockState> ExternalHolderReader(
     LeaseResource resource,
-    LeaseDocument queue,
+    LeaseDocument document,
     LockState state,
     CancellationToken cancellationToken
 );

@@ -65,10 +65,10 @@ internal sealed partial class ForceRelease(
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, Deadline deadline)
     {
         LeaseDirectory directory = leaseStore.Of(resource.Kind);
-        LeaseDocument queue = await directory.Documents.ReplacingUnreadableAsync(resource.Name, () =>
+        LeaseDocument document = await directory.Documents.ReplacingUnreadableAsync(resource.Name, () =>
             directory.ReadAsync(resource.Name, CancellationToken.None)
         );
-        return await ReadLeasesAsync(resource, queue, deadline);
+        return await ReadLeasesAsync(resource, document, deadline);
     }
 
     /// <summary>
@@ -76,8 +76,8 @@ internal sealed partial class ForceRelease(
     /// It starts no lock delays and ignores multi-lock leases, so do not use it for locks. Call <see cref="LogEndedHolders"/> after
     /// the commit.
     /// </summary>
-    internal static LeaseDocument EndHolders(LeaseDocument queue) =>
-        queue.Holders.Take(MaxAtOnce).Aggregate(queue, (left, holder) => left.End(new LeaseEnd(holder.Node, LockEventType.Revoked)));
+    internal static LeaseDocument EndHolders(LeaseDocument document) =>
+        document.Holders.Take(MaxAtOnce).Aggregate(document, (left, holder) => left.End(new LeaseEnd(holder.Node, LockEventType.Revoked)));
 
     /// <summary>
     /// Logs the leases that <see cref="EndHolders"/> has ended, with their principals if <see cref="ReadLeasesAsync"/> saw them.
@@ -94,9 +94,9 @@ internal sealed partial class ForceRelease(
         );
 
     /// <summary>Reads each holder's lease. For a multi-lock lease that is the primary znode, which lists all its locks.</summary>
-    internal async Task<Targets> ReadLeasesAsync(LeaseResource resource, LeaseDocument queue, Deadline deadline)
+    internal async Task<Targets> ReadLeasesAsync(LeaseResource resource, LeaseDocument document, Deadline deadline)
     {
-        Holder[] holders = queue.Holders;
+        Holder[] holders = document.Holders;
         LeaseRecord?[] records = await ReadAsync([.. holders.Select(holder => resource.Child(holder.Node))], deadline);
         LeaseRecord?[] primaries = await ReadAsync(
             [
@@ -132,17 +132,17 @@ internal sealed partial class ForceRelease(
         );
         (Victim[] ended, _) = await leaseStore.ChangeAsync(
             [.. names.Select(name => resource.Sibling(name))],
-            queues =>
+            documents =>
             {
-                LeaseDocument own = queues[Array.IndexOf(names, resource.Name)];
+                LeaseDocument own = documents[Array.IndexOf(names, resource.Name)];
                 Victim[] holding = Array.FindAll(victims, victim => own.HolderOf(victim.Holder.Node) is not null);
                 if (holding.Length == 0)
                 {
-                    return (holding, queues);
+                    return (holding, documents);
                 }
 
-                IEnumerable<LeaseDocument> next = queues.Select(
-                    (queue, i) => holding.Aggregate(queue, (left, victim) => left.End(ends[victim.Holder.Node][i])).Advance()
+                IEnumerable<LeaseDocument> next = documents.Select(
+                    (document, i) => holding.Aggregate(document, (left, victim) => left.End(ends[victim.Holder.Node][i])).Advance()
                 );
                 return (holding, next.ToArray());
             },

@@ -15,7 +15,7 @@ internal sealed class LeaseParticipant(
     MemberLeaseTerminator members,
     LeaseBindingsReader bindings,
     Lease lease,
-    IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> queues
+    IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> documents
 ) : TransactionParticipant(lease.Path)
 {
     private LeaseRecord? _record;
@@ -65,19 +65,19 @@ internal sealed class LeaseParticipant(
         }
 
         _isReleased = true;
-        if (queues.Count > 0)
+        if (documents.Count > 0)
         {
             findings.SetBindings(lease.Path, _bound);
         }
 
-        for (int i = 0; i < queues.Count; i++)
+        for (int i = 0; i < documents.Count; i++)
         {
             var end = new LeaseEnd(lease.Node) { IsSecondary = i > 0 };
-            queues[i]
+            documents[i]
                 .Apply(current =>
                 {
-                    LeaseDocument queue = current.Content ?? LeaseDocument.Empty;
-                    return new(true, queue.End(terminator.WithMinHold(queue, end)).Advance(), true);
+                    LeaseDocument document = current.Content ?? LeaseDocument.Empty;
+                    return new(true, document.End(terminator.WithMinHold(document, end)).Advance(), true);
                 });
         }
 
@@ -102,7 +102,7 @@ internal sealed class LeaseParticipant(
         {
             write.Check(lease.Path, -1);
         }
-        else if (queues.Count == 0)
+        else if (documents.Count == 0)
         {
             // A group member has no queue, so its znodes are deleted directly.
             _bound?.AddTo(write);
@@ -115,7 +115,7 @@ internal sealed class LeaseParticipant(
 
     internal override void OnCommitted(CommitResult written)
     {
-        if (_isReleased && queues.Count == 0)
+        if (_isReleased && documents.Count == 0)
         {
             members.OnEnded(lease, new LeaseEnd(lease.Node));
         }

@@ -57,16 +57,16 @@ internal sealed class LeaseTerminator(
         );
         (bool hasEnded, _) = await leaseStore.ChangeAsync(
             resources,
-            queues =>
+            documents =>
             {
-                if (ends[0].IsRejected || queues[0].HolderOf(lease.Node) is not { } holder || end.CreatedZxid <= holder.ReplacedAfter)
+                if (ends[0].IsRejected || documents[0].HolderOf(lease.Node) is not { } holder || end.CreatedZxid <= holder.ReplacedAfter)
                 {
-                    return (false, queues);
+                    return (false, documents);
                 }
 
-                IEnumerable<LeaseDocument> next = queues
-                    .Select((queue, i) => queue.End(WithMinHold(queue, ends[i])))
-                    .Select(queue => (prefer is null ? queue : prefer(queue)).Advance());
+                IEnumerable<LeaseDocument> next = documents
+                    .Select((document, i) => document.End(WithMinHold(document, ends[i])))
+                    .Select(document => (prefer is null ? document : prefer(document)).Advance());
                 return (true, next.ToArray());
             },
             deadline,
@@ -82,9 +82,9 @@ internal sealed class LeaseTerminator(
     /// If a holder releases before its minimum hold time, returns the end with a delay that keeps the lock unavailable for the rest of
     /// that time. Otherwise returns the end unchanged.
     /// </summary>
-    internal LeaseEnd WithMinHold(LeaseDocument queue, LeaseEnd end)
+    internal LeaseEnd WithMinHold(LeaseDocument document, LeaseEnd end)
     {
-        if (end is not { Reason: null, Reopens: false } || queue.HolderOf(end.Node) is not { MinHoldMs: > 0 } holder)
+        if (end is not { Reason: null, Reopens: false } || document.HolderOf(end.Node) is not { MinHoldMs: > 0 } holder)
         {
             return end;
         }
@@ -106,8 +106,8 @@ internal sealed class LeaseTerminator(
     }
 
     /// <summary>Creates the participant through which a transaction checks a lease, or releases it from the given queues.</summary>
-    internal LeaseParticipant Enlist(Lease lease, IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> queues) =>
-        new(findings, this, members, bindings, lease, queues);
+    internal LeaseParticipant Enlist(Lease lease, IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> documents) =>
+        new(findings, this, members, bindings, lease, documents);
 
     private Holder NewDelay(string owner, string? account, long ms, long opensAt = 0) =>
         new(Holder.NewDelayNode(), owner, LockMode.Exclusive)

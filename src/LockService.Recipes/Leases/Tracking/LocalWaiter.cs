@@ -51,15 +51,15 @@ internal sealed class LocalWaiter(LeaseRequest request, long arrivedAt)
     /// Looks up the request in a committed state of one of its queues, and posts what it finds: the lease was granted, the waiter was
     /// dropped, or the waiter is next and must take the lease itself (<see cref="Waiter.IsOffered"/>).
     /// </summary>
-    /// <param name="queue">A state that is at least as recent as the write that added the waiter.</param>
+    /// <param name="document">A state that is at least as recent as the write that added the waiter.</param>
     /// <param name="sendTimes">Maps the zxid of a grant to a local timestamp that is known to precede the grant.</param>
-    internal void NotifyFrom(LeaseDocument queue, SendTimes sendTimes)
+    internal void NotifyFrom(LeaseDocument document, SendTimes sendTimes)
     {
-        if (queue.HolderOf(request.Node) is { } holder)
+        if (document.HolderOf(request.Node) is { } holder)
         {
             Grant(new HeldLease(request.RecordAt(0) with { PoolMembers = holder.Members }, holder.Token), sendTimes.Before(holder.Token));
         }
-        else if (queue.WaiterOf(request.Node) is not { } waiter)
+        else if (document.WaiterOf(request.Node) is not { } waiter)
         {
             Notify(WaiterNotification.Dropped);
         }

@@ -191,7 +191,7 @@ internal sealed class Acquirer(
             case WaiterResponse.Dropped:
                 return await rejection.DescribeDroppedAsync(acquisition, cancellationToken);
             case WaiterResponse.TooManyWaiters:
-                LeaseResource full = acquisition.Request.Resources[Array.FindIndex(acquisition.Seen, queue => queue.IsFull)];
+                LeaseResource full = acquisition.Request.Resources[Array.FindIndex(acquisition.Seen, document => document.IsFull)];
                 throw new TooManyWaitersException(full.Kind.Name, full.Name, LeaseDocument.MaxWaiters, LeaseDocument.MaxBytes);
             case WaiterResponse.Draining:
                 throw new DrainingException();

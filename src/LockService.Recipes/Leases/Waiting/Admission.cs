@@ -14,97 +14,99 @@ internal static class Admission
     /// (<see cref="Waiter.IsOffered"/>).
     /// </summary>
     /// <param name="waiter">The request.</param>
-    /// <param name="queues">The current state of each of the request's resources.</param>
+    /// <param name="documents">The current state of each of the request's resources.</param>
     /// <param name="session">This instance's ephemeral znode; see <see cref="Waiter.Session"/>.</param>
     /// <returns>The outcome, and the states to write. An unchanged state is returned as the same object.</returns>
-    internal static (WaiterEvent Outcome, LeaseDocument[] Next) Decide(LocalWaiter waiter, LeaseDocument[] queues, string session)
+    internal static (WaiterEvent Outcome, LeaseDocument[] Next) Decide(LocalWaiter waiter, LeaseDocument[] documents, string session)
     {
         LeaseRequest request = waiter.Request;
         if (waiter.IsDropped)
         {
             // An earlier attempt at this write found the idempotency record: another instance has executed the request.
-            return (WaiterEvent.Dropped, queues);
+            return (WaiterEvent.Dropped, documents);
         }
 
         if (request.Conversion is { } conversion)
         {
-            if (conversion.Rewrite is null || queues[0].HolderOf(conversion.Lease.Node) is null || request.IsConvertedIn(queues[0]))
+            if (conversion.Rewrite is null || documents[0].HolderOf(conversion.Lease.Node) is null || request.IsConvertedIn(documents[0]))
             {
-                return (WaiterEvent.Dropped, Without(request, queues));
+                return (WaiterEvent.Dropped, Without(request, documents));
             }
 
-            if (queues[0].IsConvertedBesides(conversion.Lease.Node))
+            if (documents[0].IsConvertedBesides(conversion.Lease.Node))
             {
-                return (WaiterEvent.ConversionConflict, Without(request, queues));
+                return (WaiterEvent.ConversionConflict, Without(request, documents));
             }
         }
 
         // Multi-lock requests cannot deadlock because they are in the same order in every queue. So a request keeps or inherits its
         // position either in all of its queues or in none. One that is missing from a queue, because its instance seemed dead, joins
         // all of them again at the back.
-        bool isPartial = Array.Exists(queues, queue => queue.WaiterOf(request.Node) is null);
-        LeaseDocument[] next = isPartial ? Array.ConvertAll(queues, queue => queue.Leave(request.Node)) : [.. queues];
+        bool isPartial = Array.Exists(documents, document => document.WaiterOf(request.Node) is null);
+        LeaseDocument[] next = isPartial ? Array.ConvertAll(documents, document => document.Leave(request.Node)) : [.. documents];
         Waiter newcomer = request.WaiterAt(0, session);
-        bool mayInherit = next.DistinctBy(queue => queue.PausedOriginalOf(newcomer)?.Node).Count() == 1;
-        for (int i = 0; i < queues.Length; i++)
+        bool mayInherit = next.DistinctBy(document => document.PausedOriginalOf(newcomer)?.Node).Count() == 1;
+        for (int i = 0; i < documents.Length; i++)
         {
             if (request.Options.Permits > 0 && !LeaseDocument.TryPrepare(ref next[i], request.Options.Permits, request.Options.Limit))
             {
-                return (WaiterEvent.Rejected, queues);
+                return (WaiterEvent.Rejected, documents);
             }
 
             bool isPresent = next[i].WaiterOf(request.Node) is not null || next[i].HolderOf(request.Node) is not null;
             LeaseDocument entered = isPresent ? next[i] : next[i].Enter(request.WaiterAt(i, session), mayInherit);
             next[i] = entered.Advance();
-            if (request.MayWait && ExceedsCapacity(request, queues[i], entered) && !next[i].IsReadyFor(request.Node))
+            if (request.MayWait && ExceedsCapacity(request, documents[i], entered) && !next[i].IsReadyFor(request.Node))
             {
-                return (WaiterEvent.TooManyWaiters, queues);
+                return (WaiterEvent.TooManyWaiters, documents);
             }
         }
 
-        if (Array.TrueForAll(next, queue => queue.IsReadyFor(request.Node)))
+        if (Array.TrueForAll(next, document => document.IsReadyFor(request.Node)))
         {
-            return (WaiterEvent.Granted, Array.ConvertAll(next, queue => Take(request, queue)));
+            return (WaiterEvent.Granted, Array.ConvertAll(next, document => Take(request, document)));
         }
 
-        if (Array.Exists(next, queue => queue.Holders.Count(holder => holder.Grant is not null) >= LeaseDocument.MaxGrants))
+        if (Array.Exists(next, document => document.Holders.Count(holder => holder.Grant is not null) >= LeaseDocument.MaxGrants))
         {
             // One write grants at most MaxGrants leases, and earlier waiters have reached that limit. Commit only their grants, and decide
             // this request again in the next write.
-            return (WaiterEvent.Contended, Array.ConvertAll(queues, queue => queue.Advance()));
+            return (WaiterEvent.Contended, Array.ConvertAll(documents, document => document.Advance()));
         }
 
-        return request.MayWait ? (WaiterEvent.Enqueued, next) : (WaiterEvent.Rejected, WithoutEarlierAttempts(request, queues));
+        return request.MayWait ? (WaiterEvent.Enqueued, next) : (WaiterEvent.Rejected, WithoutEarlierAttempts(request, documents));
     }
 
     /// <summary>
     /// A client withdraws a waiting request by retrying it without a wait. The earlier attempt must then leave the queues: it would occupy
     /// one of their limited positions, and could be granted a lease after its client was told that the resource is taken.
     /// </summary>
-    private static LeaseDocument[] WithoutEarlierAttempts(LeaseRequest request, LeaseDocument[] queues)
+    private static LeaseDocument[] WithoutEarlierAttempts(LeaseRequest request, LeaseDocument[] documents)
     {
         Waiter retry = request.WaiterAt(0, session: "");
-        return Array.ConvertAll(queues, queue =>
+        return Array.ConvertAll(documents, document =>
         {
-            LeaseDocument left = queue.Drop(other => retry.HasSameKeyAs(other) && retry.Key!.Fingerprint == other.Key!.Fingerprint);
-            return ReferenceEquals(left, queue) ? queue : left.Advance();
+            LeaseDocument left = document.Drop(other => retry.HasSameKeyAs(other) && retry.Key!.Fingerprint == other.Key!.Fingerprint);
+            return ReferenceEquals(left, document) ? document : left.Advance();
         });
     }
 
     /// <summary>Removes the request from the queues, and grants leases to the waiters that it was blocking.</summary>
-    internal static LeaseDocument[] Without(LeaseRequest request, LeaseDocument[] queues) =>
-        Array.ConvertAll(queues, queue => queue.WaiterOf(request.Node) is null ? queue : queue.Leave(request.Node).Advance());
+    internal static LeaseDocument[] Without(LeaseRequest request, LeaseDocument[] documents) =>
+        Array.ConvertAll(documents, document =>
+            document.WaiterOf(request.Node) is null ? document : document.Leave(request.Node).Advance()
+        );
 
     /// <summary>
     /// Pauses or resumes the request in its queues. A retry that waits further back takes over the position of a paused request, but only
     /// if it can do so in every queue; see <see cref="Decide"/>.
     /// </summary>
     /// <remarks>The retry can be missing from one queue, or be stored as paused in one queue and as active in another.</remarks>
-    internal static LeaseDocument[] Pause(string node, LeaseDocument[] queues, bool isPaused)
+    internal static LeaseDocument[] Pause(string node, LeaseDocument[] documents, bool isPaused)
     {
-        bool hasSameRetry = queues.DistinctBy(queue => queue.RetryBehind(node)?.Node).Count() == 1;
-        return Array.ConvertAll(queues, queue =>
-            hasSameRetry ? queue.Pause(node, isPaused) : queue.Update(node, other => other with { IsPaused = isPaused })
+        bool hasSameRetry = documents.DistinctBy(document => document.RetryBehind(node)?.Node).Count() == 1;
+        return Array.ConvertAll(documents, document =>
+            hasSameRetry ? document.Pause(node, isPaused) : document.Update(node, other => other with { IsPaused = isPaused })
         );
     }
 
@@ -118,6 +120,6 @@ internal static class Admission
         && before.IsFull
         && !before.HasRoomForRetry(entered.Waiters[^1]);
 
-    private static LeaseDocument Take(LeaseRequest request, LeaseDocument queue) =>
-        request.Conversion is null ? queue.Take(request.Node) : queue.Convert(request.Node, request.Conversion.Rewrite);
+    private static LeaseDocument Take(LeaseRequest request, LeaseDocument document) =>
+        request.Conversion is null ? document.Take(request.Node) : document.Convert(request.Node, request.Conversion.Rewrite);
 }

@@ -33,23 +33,23 @@ internal sealed class BlockerTracker(
 
         try
         {
-            LeaseDocument[] queues = known ?? await leaseStore.ReadAsync(request.Resources, CancellationToken.None);
-            foreach ((LeaseResource resource, LeaseDocument queue) in request.Resources.Zip(queues).Where((_, i) => isChecker[i]))
+            LeaseDocument[] documents = known ?? await leaseStore.ReadAsync(request.Resources, CancellationToken.None);
+            foreach ((LeaseResource resource, LeaseDocument document) in request.Resources.Zip(documents).Where((_, i) => isChecker[i]))
             {
-                if (known is null && queue.WaiterOf(request.Node) is null && queue.HolderOf(request.Node) is null)
+                if (known is null && document.WaiterOf(request.Node) is null && document.HolderOf(request.Node) is null)
                 {
                     // No instance reports a queue that was deleted directly in ZooKeeper, so make all its waiters read it again.
                     localWaiters.Resynchronize(waiter => waiter.Request.Resources.Any(other => other.Path == resource.Path));
                 }
 
-                if (known is null && (queue.HasUnsavedRemovals || !ReferenceEquals(queue.Advance(), queue)))
+                if (known is null && (document.HasUnsavedRemovals || !ReferenceEquals(document.Advance(), document)))
                 {
                     // The queue has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it
                     // has probably died, so do that from here.
                     await recovery.RecoverAsync(resource);
                 }
 
-                IEnumerable<string> leases = resource.HolderPaths(queue);
+                IEnumerable<string> leases = resource.HolderPaths(document);
                 foreach (string lease in known is null ? leases.Take(LeaseDocument.MaxGrants) : [])
                 {
                     // This instance may have missed a ShorteningNotice while it was disconnected. A short lease is read soon anyway.

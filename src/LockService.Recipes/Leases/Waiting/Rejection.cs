@@ -84,13 +84,13 @@ internal sealed class Rejection(
     /// <summary>
     /// Returns the queue without the lease that the request wants to convert, so that the client is not reported as blocked by itself.
     /// </summary>
-    private static LeaseDocument WithoutCaller(LeaseRequest request, LeaseDocument queue) =>
+    private static LeaseDocument WithoutCaller(LeaseRequest request, LeaseDocument document) =>
         request.Conversion is { Lease.Node: var own }
-            ? queue with
+            ? document with
             {
-                Holders = [.. queue.Holders.Where(holder => holder.Node != own)],
+                Holders = [.. document.Holders.Where(holder => holder.Node != own)],
             }
-            : queue;
+            : document;
 
     /// <summary>Returns why the semaphore could never satisfy the request, or null if it could.</summary>
     private static AcquireResult.LimitConflict? LimitConflict(Acquisition acquisition)
@@ -109,8 +109,8 @@ internal sealed class Rejection(
     }
 
     /// <summary>Whether the lease that the request wanted to convert has ended.</summary>
-    private static bool HasLostLease(LeaseRequest request, LeaseDocument queue) =>
-        request.Conversion is { } conversion && (conversion.Rewrite is null || queue.HolderOf(conversion.Lease.Node) is null);
+    private static bool HasLostLease(LeaseRequest request, LeaseDocument document) =>
+        request.Conversion is { } conversion && (conversion.Rewrite is null || document.HolderOf(conversion.Lease.Node) is null);
 
     /// <summary>Whether a duplicate of the request has succeeded and written the idempotency record.</summary>
     private async Task<bool> IsServedElsewhereAsync(LeaseRequest request, CancellationToken cancellationToken) =>

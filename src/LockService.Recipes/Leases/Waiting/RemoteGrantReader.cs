@@ -36,13 +36,13 @@ internal sealed class RemoteGrantReader(
                 string session = await liveness.GetOwnIdAsync(deadline);
                 foreach (LeaseResource resource in waiter.Request.Resources.TakeWhile(_ => waiter is { Lease: null, IsDropped: false }))
                 {
-                    (LeaseDocument queue, _, _) = await leaseStore.ChangeOneAsync(
+                    (LeaseDocument document, _, _) = await leaseStore.ChangeOneAsync(
                         resource,
                         current => Rebind(current, waiter.Request.Node, session),
                         deadline,
                         cancellationToken: stop
                     );
-                    waiter.NotifyFrom(queue, pipelines.SendTimes);
+                    waiter.NotifyFrom(document, pipelines.SendTimes);
                 }
 
                 return;
@@ -79,9 +79,9 @@ internal sealed class RemoteGrantReader(
     }
 
     /// <returns>Null unless the waiter still refers to an earlier session of this instance.</returns>
-    private static LeaseDocument? Rebind(LeaseDocument queue, string node, string session)
+    private static LeaseDocument? Rebind(LeaseDocument document, string node, string session)
     {
-        bool isOutdated = queue.WaiterOf(node) is { Session: not ParkedWaiters.ParkedSession } stored && stored.Session != session;
-        return isOutdated ? queue.Update(node, waiter => waiter with { Session = session }) : null;
+        bool isOutdated = document.WaiterOf(node) is { Session: not ParkedWaiters.ParkedSession } stored && stored.Session != session;
+        return isOutdated ? document.Update(node, waiter => waiter with { Session = session }) : null;
     }
 }

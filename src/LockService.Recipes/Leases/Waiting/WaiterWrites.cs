@@ -74,8 +74,8 @@ internal sealed class WaiterWrites(
 
     internal async Task<WaiterEvent> WithdrawAsync(Acquisition acquisition)
     {
-        (LeaseDocument[] before, LeaseDocument[] after) = await ChangeAsync(acquisition, queues =>
-            Admission.Without(acquisition.Request, queues)
+        (LeaseDocument[] before, LeaseDocument[] after) = await ChangeAsync(acquisition, documents =>
+            Admission.Without(acquisition.Request, documents)
         );
         acquisition.Seen = after;
         if (HasLease(acquisition, before))
@@ -83,7 +83,7 @@ internal sealed class WaiterWrites(
             return WaiterEvent.Granted;
         }
 
-        return Array.TrueForAll(before, queue => queue.WaiterOf(acquisition.Request.Node) is not null)
+        return Array.TrueForAll(before, document => document.WaiterOf(acquisition.Request.Node) is not null)
             ? WaiterEvent.Completed
             : WaiterEvent.Dropped;
     }
@@ -125,7 +125,7 @@ internal sealed class WaiterWrites(
             await PublishPauseAsync(acquisition);
         }
 
-        LeaseChange change = await ChangeAsync(acquisition, queues => AdvanceChanged(queues, Leave(queues)));
+        LeaseChange change = await ChangeAsync(acquisition, documents => AdvanceChanged(documents, Leave(documents)));
         if (state != WaiterState.GivingBack && HasLease(acquisition, change.Before))
         {
             // The lease stays in place, so that a retry with the same idempotency key can return it. If no retry comes, it must expire. A
@@ -135,28 +135,30 @@ internal sealed class WaiterWrites(
 
         return WaiterEvent.Completed;
 
-        IEnumerable<LeaseDocument> Leave(LeaseDocument[] queues) =>
+        IEnumerable<LeaseDocument> Leave(LeaseDocument[] documents) =>
             state switch
             {
                 WaiterState.Parking => Admission
-                    .Pause(request.Node, queues, isPaused: true)
-                    .Select(queue => ParkedWaiters.Park(queue, request.Node)),
-                WaiterState.Leaving => queues.Select(queue => queue.Leave(request.Node)),
-                _ => queues.Select((queue, i) => queue.End(new LeaseEnd(request.Node) { IsSecondary = i > 0 }).Leave(request.Node)),
+                    .Pause(request.Node, documents, isPaused: true)
+                    .Select(document => ParkedWaiters.Park(document, request.Node)),
+                WaiterState.Leaving => documents.Select(document => document.Leave(request.Node)),
+                _ => documents.Select(
+                    (document, i) => document.End(new LeaseEnd(request.Node) { IsSecondary = i > 0 }).Leave(request.Node)
+                ),
             };
     }
 
     /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the queues.</summary>
     internal Task<LeaseChange> PublishPauseAsync(Acquisition acquisition) =>
-        ChangeAsync(acquisition, queues =>
-            AdvanceChanged(queues, Admission.Pause(acquisition.Request.Node, queues, acquisition.Waiter.IsPaused))
+        ChangeAsync(acquisition, documents =>
+            AdvanceChanged(documents, Admission.Pause(acquisition.Request.Node, documents, acquisition.Waiter.IsPaused))
         );
 
     private async Task<WaiterEvent> AdmitAsync(Acquisition acquisition, string session, bool mayDelay)
     {
         (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAsync(
             acquisition.Request.Resources,
-            queues => Admission.Decide(acquisition.Waiter, queues, session),
+            documents => Admission.Decide(acquisition.Waiter, documents, session),
             pipelines.NewDeadline(),
             mayBeDelayed: mayDelay
         );
