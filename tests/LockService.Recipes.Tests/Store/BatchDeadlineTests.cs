@@ -1,8 +1,10 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
-using LockService.Simulation.Network;
+using LockService.Recipes.Store;
+using LockService.Recipes.Store.Batching.Writes;
 using LockService.Simulation.Scenarios;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Store;
@@ -12,17 +14,21 @@ public sealed class BatchDeadlineTests
 {
     /// <summary>
     /// The deadline is 2.5 s and the stall lasts 3.5 s. The first request blocks the writer until its deadline, so the old and the young
-    /// request are batched. Only the young request's deadline is after the stall.
+    /// request are batched. Only the young request's deadline is after the stall. Real timers often fire a few milliseconds early.
     /// </summary>
     [Theory]
-    [InlineData("increment")]
-    [InlineData("enqueue")]
-    [InlineData("acquire")]
-    public Task Young_request_succeeds_after_a_stall_that_times_out_an_old_request_in_its_batch(string call) =>
+    [InlineData("increment", 0)]
+    [InlineData("enqueue", 0)]
+    [InlineData("acquire", 0)]
+    [InlineData("increment", 3)]
+    [InlineData("enqueue", 3)]
+    [InlineData("acquire", 3)]
+    public Task Young_request_succeeds_after_a_stall_that_times_out_an_old_request_in_its_batch(string call, int timersEarlyMs) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
-            Coordination instance = site.Start(network: network);
+            var clock = new EarlyTimerClock(site.Clock, TimeSpan.FromMilliseconds(timersEarlyMs));
+            await using var instance = new Coordination(site.Options(network), clock, NullLoggerFactory.Instance);
             await CallAsync();
             network.Stall(TimeSpan.FromSeconds(3.5));
 
@@ -46,4 +52,58 @@ public sealed class BatchDeadlineTests
                     ),
                 };
         });
+
+    [Fact]
+    public Task Young_request_succeeds_after_a_timeout_at_the_deadline_of_a_cancelled_request() =>
+        Scenario.RunAsync(async site =>
+        {
+            var batcher = new StalledBatcher(site.Clock, stallEnd: Deadline.After(TimeSpan.FromSeconds(2), site.Clock));
+            var old = new Request(Deadline.After(TimeSpan.FromSeconds(1), site.Clock));
+            var young = new Request(Deadline.After(TimeSpan.FromSeconds(3), site.Clock));
+            using var leaving = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
+            using (batcher.RequestExclusiveAccess())
+            {
+                batcher.Add(old);
+                batcher.Add(young);
+            }
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => old.WaitAsync(leaving.Token));
+            Assert.True(await young.Task);
+        });
+
+    private sealed class Request(Deadline deadline) : WriteRequest<bool>(deadline, record: null);
+
+    /// <summary>Like the real writers, it removes completed requests during an attempt, and keeps the attempt's deadline.</summary>
+    private sealed class StalledBatcher(TimeProvider clock, Deadline stallEnd) : WriteBatcher<Request>(capacity: 2, clock)
+    {
+        protected override int CountFitting(IEnumerable<Request> waiting) => waiting.Count();
+
+        protected override async Task WriteBatchAsync()
+        {
+            Deadline deadline = CurrentBatch.FirstDeadline();
+            await Task.Delay(TimeSpan.FromSeconds(0.2), Clock);
+            CurrentBatch.KeepPending(Clock);
+            if (deadline.Timestamp < stallEnd.Timestamp)
+            {
+                await Task.Delay(deadline.Remaining(Clock), Clock);
+                throw new StoreUnavailableException("ZooKeeper could not be reached in time.");
+            }
+
+            await Task.Delay(stallEnd.Remaining(Clock), Clock);
+            CurrentBatch.ForEach(request => request.TrySetResult(true));
+        }
+    }
+
+    /// <summary>A clock whose timers fire early, unless they are set for 100 ms or less.</summary>
+    private sealed class EarlyTimerClock(TimeProvider exact, TimeSpan error) : TimeProvider
+    {
+        public override long TimestampFrequency => exact.TimestampFrequency;
+
+        public override long GetTimestamp() => exact.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => exact.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            exact.CreateTimer(callback, state, dueTime > TimeSpan.FromMilliseconds(100) ? dueTime - error : dueTime, period);
+    }
 }

@@ -9,6 +9,12 @@ namespace LockService.Recipes.Store.Batching.Writes;
 internal abstract class WriteBatcher<T>(long capacity, TimeProvider clock) : BatchingQueue<T>(capacity)
     where T : WriteRequest
 {
+    /// <summary>
+    /// How early a timeout may occur. Timers use a coarser clock than deadlines, with a resolution of up to 10 ms on Linux and 16 ms on
+    /// Windows, so a read often times out just before its deadline has passed.
+    /// </summary>
+    private static readonly TimeSpan s_timerTolerance = TimeSpan.FromMilliseconds(20);
+
     protected TimeProvider Clock => clock;
 
     /// <summary>Writes and completes the pending requests of the current batch.</summary>
@@ -20,6 +26,8 @@ internal abstract class WriteBatcher<T>(long capacity, TimeProvider clock) : Bat
     {
         while (CurrentBatch.KeepPending(clock))
         {
+            // The attempt can time out at this deadline even after the request has been cancelled and removed from the batch.
+            Deadline first = CurrentBatch.FirstDeadline();
             try
             {
                 await WriteBatchAsync();
@@ -28,7 +36,7 @@ internal abstract class WriteBatcher<T>(long capacity, TimeProvider clock) : Bat
             {
                 CurrentBatch.Reject(e);
             }
-            catch (StoreUnavailableException e) when (CurrentBatch.Exists(IsOverdue))
+            catch (StoreUnavailableException e) when (IsReached(first) || CurrentBatch.Exists(IsOverdue))
             {
                 CurrentBatch.FindAll(IsOverdue).FailAll(e);
             }
@@ -37,5 +45,7 @@ internal abstract class WriteBatcher<T>(long capacity, TimeProvider clock) : Bat
 
     protected override void Fail(Exception failure) => CurrentBatch.FailAll(failure);
 
-    private bool IsOverdue(T request) => request.Deadline.HasPassed(clock);
+    private bool IsOverdue(T request) => IsReached(request.Deadline);
+
+    private bool IsReached(Deadline deadline) => deadline.Remaining(clock) <= s_timerTolerance;
 }
