@@ -71,6 +71,15 @@ public sealed class BatchDeadlineTests
             Assert.True(await young.Task);
         });
 
+    /// <summary>A request that has first looked up its idempotency key joins a batch behind younger requests.</summary>
+    [Fact]
+    public void Attempt_times_out_at_the_earliest_deadline_wherever_its_request_is_in_the_batch()
+    {
+        List<Request> batch = [new(new Deadline(2)), new(new Deadline(1))];
+
+        Assert.Equal(new Deadline(1), batch.FirstDeadline());
+    }
+
     private sealed class Request(Deadline deadline) : WriteRequest<bool>(deadline, record: null);
 
     /// <summary>Like the real writers, it removes completed requests during an attempt, and keeps the attempt's deadline.</summary>

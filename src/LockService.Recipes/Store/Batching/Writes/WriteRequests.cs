@@ -27,9 +27,9 @@ internal static class WriteRequests
         return batch.Count > 0;
     }
 
-    /// <summary>The deadline of an attempt: that of the first request, because the requests are in order of arrival.</summary>
+    /// <summary>The deadline of an attempt: the earliest deadline of its requests.</summary>
     internal static Deadline FirstDeadline<T>(this List<T> batch)
-        where T : WriteRequest => batch[0].Deadline;
+        where T : WriteRequest => new(batch.Min(static request => request.Deadline.Timestamp));
 
     /// <summary>
     /// If a write failed on the idempotency record of a request, completes that request, so that its result is replayed. Does the same for
