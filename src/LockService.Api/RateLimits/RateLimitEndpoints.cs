@@ -55,8 +55,8 @@ internal static class RateLimitEndpoints
     /// in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With
     /// `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit
     /// needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client
-    /// disconnects while waiting, its tokens are returned, unless the request has an idempotency key or other clients are waiting behind
-    /// it.
+    /// disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind
+    /// it, or ZooKeeper is unavailable.
     /// </remarks>
     private static async Task<Results<OkJson<TakeRateLimitReply>, RateLimited>> TakeAsync(
         Command<TakeRateLimitRequest> command,

@@ -29,6 +29,7 @@ internal sealed class CombinedTakeRunner(
         CancellationToken cancellationToken
     )
     {
+        cancellationToken.ThrowIfCancellationRequested();
         long started = clock.GetTimestamp();
         TakeStep step = await CommitStepAsync(limits, due: null, waited: TimeSpan.Zero, record, deadline);
         while (step.Reserved is { } index)

@@ -1,6 +1,7 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Groups;
 using LockService.Recipes.Queues;
+using LockService.Recipes.RateLimits;
 using LockService.Recipes.Store.Idempotency;
 using LockService.Recipes.Tests.Groups;
 using LockService.Simulation.Scenarios;
@@ -51,6 +52,21 @@ public sealed class CancelledRequestTests
 
             Task<IReadOnlyList<LeasedMessage>> DequeueAsync(KeyedRequest? key, CancellationToken cancellationToken) =>
                 queues.DequeueAsync("q", max: 1, wait: TimeSpan.Zero, lease: TimeSpan.FromMinutes(1), key, cancellationToken);
+        });
+
+    [Fact]
+    public Task Combined_take_cancelled_before_its_write_takes_no_tokens() =>
+        Scenario.RunAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            RateLimitRecipe limits = instance.RateLimits;
+            var options = new TakeOptions { Limit = 5, Window = TimeSpan.FromDays(1) };
+
+            await RunTwiceAndCancelOnceAsync(site, instance, (key, token) =>
+                limits.TakeAllAsync([("a", options), ("b", options)], key, token)
+            );
+
+            Assert.Equal(3, (await limits.GetAsync("a", default))!.Remaining);
         });
 
     [Fact]
