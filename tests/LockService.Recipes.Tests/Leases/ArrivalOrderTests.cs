@@ -9,7 +9,7 @@ public sealed class ArrivalOrderTests
 {
     /// <summary>The holder's instance could delay its waiter, in the hope of batching that write with the release.</summary>
     [Fact]
-    public Task Waiter_at_the_holders_instance_is_not_overtaken_by_one_that_reaches_another_instance_10ms_later() =>
+    public Task Waiter_at_the_holders_instance_is_not_overtaken_by_a_request_at_another_instance_10ms_later() =>
         Scenario.RunAsync(async site =>
         {
             Coordination[] instances = site.StartDistant(2, 1);

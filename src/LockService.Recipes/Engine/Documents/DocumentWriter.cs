@@ -55,7 +55,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
         ? new(default, pipelines.Session, clock.GetTimestamp())
         : null;
 
-    /// <summary>Until when new waiters may be delayed: <see cref="s_maxDelay"/> after the last write that did more than add waiters.</summary>
+    /// <summary>
+    /// Until when new waiters may be delayed: <see cref="s_maxDelay"/> after the last write of a change that may not be delayed.
+    /// </summary>
     private Deadline _busyUntil;
 
     /// <inheritdoc cref="CommitPipelines.Session"/>
@@ -174,8 +176,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// conflict with it, so the changes are batched with the release instead.
     /// </summary>
     /// <remarks>
-    /// A later request at another instance can overtake a delayed waiter. So waiters are delayed only while the lock is changing hands
-    /// quickly (<see cref="_busyUntil"/>). Behind a holder that keeps the lock for long, the delay would cost fairness and save nothing.
+    /// A later request at another instance can overtake a delayed waiter. So waiters are delayed only just after a change such as a
+    /// release (<see cref="_busyUntil"/>). Behind a holder that keeps the lock for long, the delay would cost fairness and save nothing.
     /// </remarks>
     private async ValueTask DelayForReleaseAsync()
     {
