@@ -78,7 +78,8 @@ class Service:
         """Removes the remaining faults and lets delayed responses continue."""
         with self.changed:
             self._script.clear()
-        self._healed.set()
+            self._healed.set()
+            self.changed.notify_all()
 
     def end(self) -> None:
         self.heal()
@@ -108,6 +109,8 @@ class Service:
         with self.changed:
             self.requests.append(request)
             self.changed.notify_all()
+            if "after" in fault:
+                self.changed.wait_for(lambda: self._healed.is_set() or self._has_received(fault["after"]))
         if fault.get("stop"):
             self.stop(request.instance)
             return None
@@ -127,6 +130,9 @@ class Service:
     def wait_for_end(self) -> None:
         self._healed.wait()
 
+    def _has_received(self, suffix: str) -> bool:
+        return any(request.path.endswith(suffix) for request in self.requests)
+
 
 def applies_to(entry: dict[str, Any], request: Request) -> bool:
     """Whether an entry of ``script`` or ``sent`` matches the request."""
@@ -138,6 +144,8 @@ def applies_to(entry: dict[str, Any], request: Request) -> bool:
 def _scripted(fault: dict[str, Any]) -> Response:
     if "text" in fault:
         answer = Response(fault["status"], {"Content-Type": "text/html"}, fault["text"].encode())
+    elif "json" in fault:
+        answer = Response(fault["status"], {"Content-Type": "application/json"}, json.dumps(fault["json"]).encode())
     else:
         answer = problem(fault["status"], fault["code"], fault.get("retryAfterMs"), **fault.get("problem", {}))
     answer.headers.update(fault.get("headers", {}))

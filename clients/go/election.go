@@ -96,11 +96,7 @@ func (e *Election) Proclaim(ctx context.Context, leadership *Lease, value any) e
 
 // Resign gives up leadership. It passes to successor if that candidate is waiting, and otherwise to the first waiting candidate.
 func (e *Election) Resign(ctx context.Context, leadership *Lease, successor string) error {
-	_, err := e.client.leases.sendAsHolder(ctx, leadership, http.MethodPost, e.path("resign"), omitZero(Object{"successor": successor}), 0)
-	if err == nil {
-		e.client.leases.forget(leadership)
-	}
-	return err
+	return e.client.leases.releaseWith(ctx, leadership, http.MethodPost, e.path("resign"), omitZero(Object{"successor": successor}))
 }
 
 // Get returns the leader and the candidates.

@@ -31,7 +31,10 @@ type Lease struct {
 	cause error
 	// isReleased is set once the service has been asked to release the lease, which is also done after a loss.
 	isReleased bool
-	contexts   []leaseContext
+	// pendingReleases counts the holder's requests in flight that may release the lease.
+	pendingReleases   int
+	isRenewalRejected bool
+	contexts          []leaseContext
 }
 
 // FakeLease returns a lease that needs no service, and a function that simulates its loss. It is meant for tests.
@@ -157,6 +160,36 @@ func (l *Lease) beginRelease(cause error) bool {
 	wasReleased := l.isReleased
 	l.isReleased = true
 	return !wasReleased
+}
+
+// renewalRejected records that a renewal found the lease gone. The holder's own pending release may be the reason, so the loss is then
+// deferred until that request has ended. The lease's deadline still applies meanwhile.
+func (l *Lease) renewalRejected() {
+	l.mu.Lock()
+	l.isRenewalRejected = true
+	isLost := l.pendingReleases == 0
+	l.mu.Unlock()
+	if isLost {
+		_ = l.end(ErrLeaseLost)
+	}
+}
+
+// beginPendingRelease precedes a request that may release the lease.
+func (l *Lease) beginPendingRelease() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pendingReleases++
+}
+
+// endPendingRelease follows once that request's result is recorded. It reports a deferred loss, unless the lease was released.
+func (l *Lease) endPendingRelease() {
+	l.mu.Lock()
+	l.pendingReleases--
+	isRejected := l.isRenewalRejected
+	l.mu.Unlock()
+	if isRejected {
+		l.renewalRejected()
+	}
 }
 
 // setCause corrects the cause of an ended lease after the service has reported what happened to it.

@@ -135,21 +135,37 @@ func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, method, p
 	return result, err
 }
 
+// releaseWith ends a lease with a request other than a plain release.
+func (m *leaseManager) releaseWith(ctx context.Context, lease *Lease, method, path string, body Object) error {
+	lease.beginPendingRelease()
+	defer lease.endPendingRelease()
+	_, err := m.sendAsHolder(ctx, lease, method, path, body, 0)
+	if err == nil {
+		m.forget(lease)
+	}
+	return err
+}
+
 // forget stops renewing a lease that its holder has ended with another request, such as a resignation or a transaction.
 func (m *leaseManager) forget(lease *Lease) {
 	m.renewer.remove(lease)
 	lease.beginRelease(ErrReleased)
-	// A concurrent renewal may have mistaken the release for a loss.
+	// The service has confirmed that the lease lasted until its release, even if the client's deadline passed first.
 	lease.setCause(ErrReleased)
 }
 
 func (m *leaseManager) renew(ctx context.Context, lease *Lease) error {
 	sentAt := now()
 	renewed, err := readRenewal(m.requester.send(ctx, renewCall([]string{lease.ID()})))
-	if err == nil {
-		m.renewer.apply([]*Lease{lease}, sentAt, renewed)
+	if err != nil {
+		return err
 	}
-	return err
+	if _, ok := renewed[lease.ID()]; !ok {
+		// The caller asked for a confirmation, so a pending release must not defer the loss.
+		_ = lease.end(ErrLeaseLost)
+	}
+	m.renewer.apply([]*Lease{lease}, sentAt, renewed)
+	return nil
 }
 
 // release returns false if the service reports that the lease had already ended.

@@ -108,11 +108,7 @@ func (l *Lock) Convert(ctx context.Context, lease *Lease, mode LockMode, wait ti
 
 // Reopen releases the lock and cancels the rest of its MinHold, for example because the job failed and another client should retry it.
 func (l *Lock) Reopen(ctx context.Context, lease *Lease) error {
-	_, err := l.client.leases.sendAsHolder(ctx, lease, http.MethodPost, l.path("release"), Object{"reopen": true}, 0)
-	if err == nil {
-		l.client.leases.forget(lease)
-	}
-	return err
+	return l.client.leases.releaseWith(ctx, lease, http.MethodPost, l.path("release"), Object{"reopen": true})
 }
 
 // Get returns the lock's holders and waiters.

@@ -80,8 +80,5 @@ func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.C
 	}
 	body := omitZero(Object{"ttlMs": ttl})
 	body["value"] = json.RawMessage(value)
-	if _, err = o.client.leases.sendAsHolder(ctx, lease, http.MethodPut, o.path(), body, 0); err == nil {
-		o.client.leases.forget(lease)
-	}
-	return value, err
+	return value, o.client.leases.releaseWith(ctx, lease, http.MethodPut, o.path(), body)
 }

@@ -163,7 +163,7 @@ func (r *renewer) apply(leases []*Lease, sentAt time.Duration, renewed expiries)
 			lease.extend(sentAt, expiry)
 			r.due[lease] = sentAt + (expiry-sentAt)/3
 		} else {
-			_ = lease.end(ErrLeaseLost)
+			lease.renewalRejected()
 		}
 	}
 	r.wake()

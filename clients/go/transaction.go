@@ -28,6 +28,10 @@ type TransactionResult struct {
 func (c *Client) Transact(ctx context.Context, transaction Transaction) (TransactionResult, error) {
 	body := omitZero(Object{"if": transaction.If, "then": transaction.Then, "else": transaction.Else})
 	released, releasedByElse := releasedBy(c.leases, transaction.Then), releasedBy(c.leases, transaction.Else)
+	for _, lease := range append(released, releasedByElse...) {
+		lease.beginPendingRelease()
+		defer lease.endPendingRelease()
+	}
 	result, err := sendJSON[TransactionResult](ctx, c.requester, write(http.MethodPost, "/v1/transactions", body, 0))
 	if err != nil {
 		return result, err

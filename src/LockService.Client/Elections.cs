@@ -242,8 +242,10 @@ public class LeadershipHandle : LeaseHandle
     public virtual async Task ResignAsync(string successor, CancellationToken cancellationToken = default)
     {
         var request = new ResignRequest { LeaseId = LeaseId, Successor = successor };
-        CallResult result = await Leases.Calls.SendAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false);
-        _ = result.SucceededUnless(ErrorCodes.LeaseLost);
-        Forget();
+        if (!await TryReleaseWithAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false))
+        {
+            // The leadership had already ended, which is not an error for a leader that resigns.
+            Forget();
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Contracts;
 
@@ -136,9 +137,32 @@ public abstract class LeaseHandle : IAsyncDisposable
     }
 
     /// <summary>Stops renewing a lease that another request has already ended.</summary>
-    private protected void Forget()
+    internal void Forget()
     {
         _released = 1;
         Leases.Forget(Lease);
+    }
+
+    /// <summary>Ends the lease with a request other than a plain release.</summary>
+    /// <returns>False if the lease had already ended.</returns>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    private protected async Task<bool> TryReleaseWithAsync(Call call, CancellationToken cancellationToken)
+    {
+        Lease.BeginPendingRelease();
+        try
+        {
+            CallResult result = await Leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+            if (!result.SucceededUnless(ErrorCodes.LeaseLost))
+            {
+                return false;
+            }
+
+            Forget();
+            return true;
+        }
+        finally
+        {
+            Lease.EndPendingRelease();
+        }
     }
 }

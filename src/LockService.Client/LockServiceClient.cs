@@ -42,7 +42,7 @@ public sealed class LockServiceClient : IAsyncDisposable
         Once = new Once(Leases, options.Owner);
         Fences = new Fences(Calls);
         Configuration = new Configuration(Calls);
-        Transactions = new Transactions(Calls);
+        Transactions = new Transactions(Leases);
         Audit = new Audit(Calls);
     }
 

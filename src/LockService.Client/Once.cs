@@ -92,15 +92,11 @@ public class Once
                 Value = value,
                 TtlMs = (long)valueTtl.TotalMilliseconds,
             };
-            CallResult result = await Leases
-                .Calls.SendAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellationToken)
-                .ConfigureAwait(false);
-            if (!result.SucceededUnless(ErrorCodes.LeaseLost))
+            Call publish = Call.Post(path, request) with { Method = HttpMethod.Put };
+            if (!await TryReleaseWithAsync(publish, cancellationToken).ConfigureAwait(false))
             {
                 throw new LeaseLostException();
             }
-
-            Forget();
         }
     }
 }

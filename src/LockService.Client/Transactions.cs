@@ -1,4 +1,5 @@
 using LockService.Client.Calls;
+using LockService.Client.Leasing;
 using LockService.Contracts;
 using LockService.Contracts.Transactions;
 
@@ -10,18 +11,52 @@ namespace LockService.Client;
 /// </summary>
 public class Transactions
 {
-    private readonly ServiceCaller _calls = null!;
+    private readonly LeaseService _leases = null!;
 
     /// <summary>Creates an instance without a service, for test doubles that override its methods.</summary>
     protected Transactions() { }
 
-    internal Transactions(ServiceCaller calls) => _calls = calls;
+    internal Transactions(LeaseService leases) => _leases = leases;
 
-    /// <summary>Runs a transaction exactly once.</summary>
+    /// <summary>Runs a transaction exactly once. If it releases a lease of this client, the handle counts as released, not lost.</summary>
     /// <returns>Whether the conditions held, and the result of each operation.</returns>
     /// <exception cref="LockServiceException">
     /// An operation was rejected, so nothing was applied (<see cref="Problem.Index"/> identifies it), or the request failed.
     /// </exception>
-    public virtual async Task<TransactionReply> RunAsync(TransactionRequest request, CancellationToken cancellationToken = default) =>
-        (await _calls.SendAsync(Call.Post("/v1/transactions", request), cancellationToken).ConfigureAwait(false)).Read<TransactionReply>();
+    public virtual async Task<TransactionReply> RunAsync(TransactionRequest request, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        List<LeaseHandle> releasedByThen = ReleasedBy(request.Then);
+        List<LeaseHandle> releasedByElse = ReleasedBy(request.Else);
+        List<LeaseHandle> pending = [.. releasedByThen, .. releasedByElse];
+        pending.ForEach(handle => handle.Lease.BeginPendingRelease());
+        try
+        {
+            Call call = Call.Post("/v1/transactions", request);
+            CallResult result = await _leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
+            TransactionReply reply = result.Read<TransactionReply>();
+            List<LeaseHandle> released = reply.Succeeded ? releasedByThen : releasedByElse;
+            released.ForEach(handle => handle.Forget());
+            return reply;
+        }
+        finally
+        {
+            pending.ForEach(handle => handle.Lease.EndPendingRelease());
+        }
+    }
+
+    /// <summary>Returns this client's leases that the operations release. Nulls are left for the service to validate.</summary>
+    private List<LeaseHandle> ReleasedBy(IReadOnlyList<TransactionOperationRequest?>? operations)
+    {
+        List<LeaseHandle> handles = [];
+        foreach (TransactionOperationRequest? operation in operations ?? [])
+        {
+            if (operation?.Release?.LeaseId is { } leaseId && _leases.Find(leaseId) is { } handle)
+            {
+                handles.Add(handle);
+            }
+        }
+
+        return handles;
+    }
 }

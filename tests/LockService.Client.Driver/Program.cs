@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using LockService.Client;
 using LockService.Contracts;
 using LockService.Contracts.RateLimits;
+using LockService.Contracts.Transactions;
 
 // The driver for clients/conformance. It reads one JSON step per line from standard input, and prints one JSON result per line.
 LockServiceClient client = null!;
@@ -81,7 +82,12 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 )
             );
         case "lease":
-            return new() { ["held"] = held[name].IsHeld, ["remainingMs"] = held[name].Remaining.TotalMilliseconds };
+            return new()
+            {
+                ["held"] = held[name].IsHeld,
+                ["lost"] = held[name].Lost.IsCancellationRequested,
+                ["remainingMs"] = held[name].Remaining.TotalMilliseconds,
+            };
         case "lost":
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, held[name].Lost)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -89,6 +95,12 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "release":
             await held[name].DisposeAsync();
             return [];
+        case "resign":
+            await ((LeadershipHandle)held[name]).ResignAsync((string)step["successor"]!, stop);
+            return [];
+        case "transact":
+            var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };
+            return new() { ["succeeded"] = (await client.Transactions.RunAsync(transaction, stop)).Succeeded };
         case "increment":
             return new() { ["value"] = (await client.Counters.IncrementAsync(name, (long?)step["by"] ?? 1, stop)).Value };
         case "counter":

@@ -36,11 +36,17 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
         case "campaign":
             return keep(name, await result(client.election(name, **times).campaign()))
         case "lease":
-            return {"held": leases[name].is_held, "remainingMs": leases[name].remaining * 1000}
+            lease = leases[name]
+            return {"held": lease.is_held, "lost": lease.lost.is_set(), "remainingMs": lease.remaining * 1000}
         case "lost":
             await result(leases[name].lost.wait())
         case "release":
             await result(leases[name].release())
+        case "resign":
+            await result(leases[name].resign(successor=step["successor"]))
+        case "transact":
+            release = {"release": {"leaseId": leases[name].lease_id}}
+            return {"succeeded": (await result(client.transaction([release]))).succeeded}
         case "increment":
             return {"value": await result(client.counter(name).increment(step.get("by", 1)))}
         case "counter":

@@ -80,8 +80,7 @@ export class Elections {
   /** Gives up leadership. It passes to `successor` if that candidate is waiting, and otherwise to the first waiting candidate. */
   async resign(leadership: Leadership, successor?: string): Promise<void> {
     const path = resourcePath("elections", checkLease(leadership).grant.name, "resign");
-    await this.#leases.sendAsHolder(leadership, { path, body: { successor } });
-    this.#leases.forget(leadership);
+    await this.#leases.releaseWith(leadership, { path, body: { successor } });
   }
 
   /** Revokes the current leader's lease. Stop the leader first, since it may not notice at once. */

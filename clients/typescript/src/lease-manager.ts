@@ -118,6 +118,17 @@ export class LeaseManager implements LeaseOperations {
     }
   }
 
+  /** Ends a lease with a request other than a plain release. @throws LeaseLost */
+  async releaseWith(lease: Lease, request: Request & { body: object }): Promise<void> {
+    lease.beginPendingRelease();
+    try {
+      await this.sendAsHolder(lease, request);
+      this.forget(lease);
+    } finally {
+      lease.endPendingRelease();
+    }
+  }
+
   find(leaseId: string): Lease | undefined {
     return this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
   }

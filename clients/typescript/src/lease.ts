@@ -40,6 +40,8 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   #state: "held" | "lost" | "released" = "held";
   #releasing: Promise<void> | undefined;
   #lossReported = false;
+  #pendingReleases = 0;
+  #isRenewalRejected = false;
   #fencingToken: number;
   #expiresAt: number;
   #renewedAt = -Infinity;
@@ -112,6 +114,11 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   async renew(): Promise<void> {
     this.check();
     await this.#operations.renew(this);
+    if (this.#isRenewalRejected) {
+      // The caller asked for a confirmation, so a pending release must not defer the loss.
+      this.markLost();
+    }
+
     this.check();
   }
 
@@ -173,6 +180,31 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     this.#expireNow();
   }
 
+  /**
+   * Records that a renewal found the lease gone. The holder's own pending release may be the reason, so the loss is then deferred until
+   * that request has ended. The lease's deadline still applies meanwhile.
+   * @internal
+   */
+  renewalRejected(): void {
+    this.#isRenewalRejected = true;
+    if (this.#pendingReleases === 0) {
+      this.markLost();
+    }
+  }
+
+  /** Call before sending a request that may release the lease. @internal */
+  beginPendingRelease(): void {
+    this.#pendingReleases++;
+  }
+
+  /** Call after recording that request's result. Reports a deferred loss, unless the lease was released. @internal */
+  endPendingRelease(): void {
+    this.#pendingReleases--;
+    if (this.#isRenewalRejected) {
+      this.renewalRejected();
+    }
+  }
+
   /** Records that the holder has given up the lease. Abort listeners are not called, because that is not a loss. @internal */
   markReleased(): void {
     if (this.isHeld) {
@@ -182,7 +214,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     this.#expireNow();
   }
 
-  /** Records a confirmed release. A concurrent renewal may have found the lease gone and wrongly marked it as lost. @internal */
+  /** Records a confirmed release. The lease lasted until then, even if the client's deadline passed first. @internal */
   confirmReleased(): void {
     this.#state = "released";
     this.#expireNow();

@@ -66,8 +66,7 @@ export class Locks {
   /** Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. */
   async reopen(lease: LockLease): Promise<void> {
     const path = resourcePath("locks", checkLease(lease).grant.name, "release");
-    await this.#leases.sendAsHolder(lease, { path, body: { reopen: true } });
-    this.#leases.forget(lease);
+    await this.#leases.releaseWith(lease, { path, body: { reopen: true } });
   }
 
   /** Returns whether the fencing token belongs to a current holder of the lock. */

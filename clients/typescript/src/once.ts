@@ -52,8 +52,7 @@ export class Once {
       // accept that value, so check both conditions before storing it.
       lease.check();
       signal?.throwIfAborted();
-      await this.#leases.sendAsHolder(lease, { method: "PUT", path, body: { value, ttlMs } });
-      this.#leases.forget(lease);
+      await this.#leases.releaseWith(lease, { method: "PUT", path, body: { value, ttlMs } });
       return value;
     };
     return this.#leases.run(lease, computeAndStore, signal);

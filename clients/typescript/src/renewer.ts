@@ -59,7 +59,7 @@ export class Renewer {
     for (const lease of leases.filter((lease) => this.#dueTimes.has(lease))) {
       const ttlMs = ttls.get(lease.leaseId);
       if (ttlMs === undefined) {
-        lease.markLost();
+        lease.renewalRejected();
         this.remove(lease);
       } else {
         lease.extend(sentAt, ttlMs);

@@ -20,10 +20,16 @@ export async function transact(requester: Requester, leases: LeaseManager, trans
     (operations ?? []).flatMap(({ release }) => (release && leases.find(release.leaseId)) ?? []);
   const releasedByThen = releasedBy(transaction.then);
   const releasedByElse = releasedBy(transaction.else);
-  const reply = await requester.json<Schemas["TransactionReply"]>({ method: "POST", path: "/v1/transactions", body: transaction });
-  for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
-    leases.forget(lease);
-  }
+  const pending = [...releasedByThen, ...releasedByElse];
+  pending.forEach((lease) => lease.beginPendingRelease());
+  try {
+    const reply = await requester.json<Schemas["TransactionReply"]>({ method: "POST", path: "/v1/transactions", body: transaction });
+    for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
+      leases.forget(lease);
+    }
 
-  return reply;
+    return reply;
+  } finally {
+    pending.forEach((lease) => lease.endPendingRelease());
+  }
 }

@@ -2,12 +2,13 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, type Lease, ServiceError } from "lockservice";
+import { Client, type Leadership, type Lease, ServiceError } from "lockservice";
 
 type Step = Record<string, any>;
 
 let client: Client;
 const leases = new Map<string, Lease>();
+const signals = new Map<string, AbortSignal>();
 
 async function play(step: Step, signal: AbortSignal): Promise<object | undefined> {
   const { name, key, ttlMs = 30_000, waitMs = 0 } = step;
@@ -33,12 +34,16 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
       return keep(name, await client.elections.campaign(name, options));
     case "lease": {
       const { isHeld: held, remainingMs } = leases.get(name)!;
-      return { held, remainingMs };
+      return { held, lost: signals.get(name)!.aborted, remainingMs };
     }
     case "lost":
       return void (leases.get(name)!.signal.aborted || (await once(leases.get(name)!.signal, "abort")));
     case "release":
       return void (await leases.get(name)!.release());
+    case "resign":
+      return void (await client.elections.resign(leases.get(name) as Leadership, step.successor));
+    case "transact":
+      return client.transaction({ then: [{ release: { leaseId: leases.get(name)!.leaseId } }] });
     case "increment":
       return client.counters.increment(name, { by: step.by });
     case "counter":
@@ -70,6 +75,7 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
 
 function keep(name: string, lease: Lease): object {
   leases.set(name, lease);
+  signals.set(name, lease.signal);
   return { fencingToken: lease.fencingToken };
 }
 

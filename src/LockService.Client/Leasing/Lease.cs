@@ -17,6 +17,8 @@ internal sealed class Lease : IDisposable
     private readonly CancellationTokenSource _lost = new();
     private volatile bool _isLost;
     private bool _isDisposed;
+    private bool _isRenewalRejected;
+    private int _pendingReleases;
     private long _countedFrom;
     private long _expiry;
 
@@ -107,6 +109,40 @@ internal sealed class Lease : IDisposable
         Lose();
     }
 
+    /// <summary>
+    /// Records that a renewal found the lease gone. That is no loss if the holder has released the lease meanwhile. If a release is
+    /// pending, the loss is deferred until that request has ended. The lease's deadline still applies meanwhile.
+    /// </summary>
+    internal void RenewalRejected()
+    {
+        lock (_gate)
+        {
+            _isRenewalRejected = true;
+        }
+
+        EndIfRejected();
+    }
+
+    /// <summary>Call before sending a request that may release the lease.</summary>
+    internal void BeginPendingRelease()
+    {
+        lock (_gate)
+        {
+            _pendingReleases++;
+        }
+    }
+
+    /// <summary>Call after recording the result of a pending release. Reports a deferred loss, unless the lease was released.</summary>
+    internal void EndPendingRelease()
+    {
+        lock (_gate)
+        {
+            _pendingReleases--;
+        }
+
+        EndIfRejected();
+    }
+
     /// <summary>Marks the lease as lost. Cancellation callbacks run on another thread, so this is safe to call under a lock.</summary>
     internal void Lose()
     {
@@ -159,6 +195,19 @@ internal sealed class Lease : IDisposable
         }
 
         EndHold(isLost: false);
+    }
+
+    private void EndIfRejected()
+    {
+        lock (_gate)
+        {
+            if (!_isRenewalRejected || _pendingReleases > 0 || _isDisposed)
+            {
+                return;
+            }
+        }
+
+        End();
     }
 
     private void EndHold(bool isLost)

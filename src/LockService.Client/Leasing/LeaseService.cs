@@ -238,6 +238,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
         _revoked.Listen();
     }
 
+    /// <summary>Returns the handle of a lease that this client holds, or null.</summary>
+    internal LeaseHandle? Find(string leaseId) => _renewals.FindHolder(leaseId) as LeaseHandle;
+
     /// <summary>Releases a lease. If the service is unavailable, the lease is left to expire.</summary>
     internal async Task ReleaseAsync(Lease lease)
     {

@@ -56,6 +56,15 @@ internal sealed partial class Renewals(
         }
     }
 
+    /// <summary>Returns the holder of a lease that is being renewed, or null.</summary>
+    internal object? FindHolder(string leaseId)
+    {
+        lock (_gate)
+        {
+            return _held.Find(entry => entry.Lease.Id == leaseId)?.Holder.Target;
+        }
+    }
+
     /// <summary>Renews leases immediately, to find out whether they were revoked.</summary>
     /// <param name="isSuspect">Selects the leases by their holder.</param>
     internal void RenewNow(Func<object?, bool> isSuspect)
@@ -150,7 +159,7 @@ internal sealed partial class Renewals(
                     }
                     else
                     {
-                        entry.Lease.End();
+                        entry.Lease.RenewalRejected();
                     }
                 }
             }

@@ -14,7 +14,7 @@ import (
 
 // A step has the fields of all kinds of steps.
 type step struct {
-	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
+	Do, Name, Key, KeyFile, Owner, Prefix, ETag, Successor string
 	URLs                                                   []string
 	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
 	LeaseMs, BusyMs, RetryDelayMs, By, FencingToken        int64
@@ -26,6 +26,8 @@ type step struct {
 var (
 	client *Client
 	leases = map[string]*Lease{}
+	// work has the context of each lease, which records the first reason for its end.
+	work = map[string]context.Context{}
 )
 
 var errorNames = map[error]string{
@@ -84,12 +86,17 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		election := client.Election(s.Name)
 		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
 	case "lease":
-		return Object{"held": leases[s.Name].Check() == nil, "remainingMs": leases[s.Name].Remaining().Milliseconds()}, nil
+		lease, isLost := leases[s.Name], errors.Is(Cause(work[s.Name]), ErrLeaseLost)
+		return Object{"held": lease.Check() == nil, "lost": isLost, "remainingMs": lease.Remaining().Milliseconds()}, nil
 	case "lost":
-		<-leases[s.Name].Context(ctx).Done()
+		<-work[s.Name].Done()
 	case "release":
 		// The only errors say that the lease had already ended, which the step "lease" reports.
 		_ = leases[s.Name].Release()
+	case "resign":
+		err = client.Election(s.Name).Resign(ctx, leases[s.Name], s.Successor)
+	case "transact":
+		return client.Transact(ctx, Transaction{Then: []Object{{"release": Object{"leaseId": leases[s.Name].ID()}}}})
 	case "increment":
 		value, err := client.Counter(s.Name).Increment(ctx, s.By)
 		return Object{"value": value}, err
@@ -131,6 +138,7 @@ func acquire[O any](ctx context.Context, s step, wait, try func(context.Context,
 		return nil, err
 	}
 	leases[s.Name] = lease
+	work[s.Name] = lease.Context(context.Background())
 	return Object{"fencingToken": lease.FencingToken()}, nil
 }
 

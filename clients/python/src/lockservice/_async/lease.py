@@ -114,7 +114,7 @@ class AsyncLease:
     async def _end_with(self, request: Request) -> None:
         """Sends a request that ends the lease in another way than ``release``."""
         self._check_process()
-        with self._session.lease_manager.ending([self._state]):
+        with self._state.pending_release():
             await self._session.send(request)
             self._session.lease_manager.forget(self._state)
 

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import concurrent.futures
-import contextlib
 import logging
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 
@@ -65,17 +64,6 @@ class LeaseManager:
         """Stops renewing a lease that the holder has ended with another request."""
         lease.mark_released()
         self._renewer.remove(lease)
-
-    @contextlib.contextmanager
-    def ending(self, leases: Sequence[LeaseState]) -> Iterator[None]:
-        """Surrounds a request that may end the leases. A renewal that races with it must not report them as lost."""
-        for lease in leases:
-            lease.is_ending = True
-        try:
-            yield
-        finally:
-            for lease in leases:
-                lease.is_ending = False
 
     def release_unused(self, lease: LeaseState, reopen_path: str | None) -> Future[None] | None:
         """Releases a lease that the application never received, in the background."""

@@ -122,8 +122,8 @@ class Renewer:
             for lease in batch:
                 if lease.lease_id in renewed:
                     lease.extend(sent_at, renewed[lease.lease_id])
-                elif not lease.is_ending and not lease.is_released:
-                    lease.lost.set()
+                else:
+                    lease.renewal_rejected()
         except Exception as error:
             if any(lease.is_held for lease in batch):
                 unexpected = not isinstance(error, ServiceError)

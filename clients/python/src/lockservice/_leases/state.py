@@ -77,11 +77,11 @@ class LeaseState:
         self.ttl = ttl
         self.renew_at = expires_at - ttl * 2 / 3
         self.is_released = False
-        self.is_ending = False
-        """True while the holder's request to end the lease is in flight. A rejected renewal then is not a loss."""
         self.lost = DeadlineEvent(self.time_until_lost)
         self._expires_at = expires_at
         self._renewed_at = -math.inf
+        self._pending_releases: set[object] = set()
+        self._is_renewal_rejected = False
         self._pid = os.getpid()
 
     @classmethod
@@ -122,6 +122,28 @@ class LeaseState:
         if self.is_held and sent_at >= self._renewed_at:
             self._renewed_at, self._expires_at = sent_at, sent_at + duration
             self.renew_at = sent_at + duration / 3
+
+    def renewal_rejected(self) -> None:
+        """Records that a background renewal found the lease gone.
+
+        The holder's own pending release may be the reason, so the loss is then deferred until that request has ended.
+        The lease's deadline still applies meanwhile.
+        """
+        self._is_renewal_rejected = True
+        if not self._pending_releases and not self.is_released:
+            self.lost.set()
+
+    @contextlib.contextmanager
+    def pending_release(self) -> Iterator[None]:
+        """Surrounds a request that may release the lease. Then reports a deferred loss, unless it was released."""
+        request = object()
+        try:
+            self._pending_releases.add(request)
+            yield
+        finally:
+            self._pending_releases.discard(request)
+            if self._is_renewal_rejected:
+                self.renewal_rejected()
 
     def mark_released(self) -> bool:
         """Returns whether it is the caller's job to release the lease at the service."""

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import threading
 import math
 import os
@@ -337,7 +338,9 @@ class Client:
         """
         request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
         lease_manager = self._session.lease_manager
-        with lease_manager.ending(lease_manager.find(_released_lease_ids([*then, *otherwise]))):
+        with contextlib.ExitStack() as pending:
+            for lease in lease_manager.find(_released_lease_ids([*then, *otherwise])):
+                pending.enter_context(lease.pending_release())
             result = parse(models.TransactionResult, self._session.send(request))
             for lease in lease_manager.find(_released_lease_ids(then if result.succeeded else otherwise)):
                 lease_manager.forget(lease)

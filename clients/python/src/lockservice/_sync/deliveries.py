@@ -116,15 +116,15 @@ class Deliveries:
                 body["defaultBackoffMs"] = _DEFAULT_BACKOFF_MS
             else:
                 body["delayMs"] = to_ms(self._retry_delay)
-        message._state.is_ending = True
         started_at = now()
         request = keyed_request("POST", self._queue._path("ack" if failure is None else "nack"), body)
         request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
-        try:
-            self._queue._session.send(request)
-        except ServiceError as error:
-            _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
-        self._stop_renewing(message)
+        with message._state.pending_release():
+            try:
+                self._queue._session.send(request)
+            except ServiceError as error:
+                _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
+            self._stop_renewing(message)
 
     def abandon(self, message: Message) -> None:
         """Returns the message to the queue in the background, unless it has already been acked or nacked."""

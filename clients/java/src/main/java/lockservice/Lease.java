@@ -125,7 +125,7 @@ public final class Lease implements AutoCloseable {
      */
     public void renew() {
         check();
-        Leases.recordRenewal(List.of(state), leases.requester.send(Leases.renewCall(List.of(state), null)));
+        Leases.recordRenewal(List.of(state), leases.requester.send(Leases.renewCall(List.of(state), null)), LeaseState::endAsRevoked);
         check();
     }
 

@@ -31,6 +31,8 @@ final class LeaseState {
     private long countedFrom;
     private long expiry;
     private boolean isReleaseClaimed;
+    private int pendingReleases;
+    private boolean isRenewalRejected;
     private @Nullable Throwable renewalFailure;
 
     LeaseState(String id, String description, long fencingToken, long countedFrom, long ttl) {
@@ -124,6 +126,30 @@ final class LeaseState {
 
     void endAsRevoked() {
         end(Status.LOST, "has expired or was revoked");
+    }
+
+    /**
+     * Records that a background renewal found the lease gone. The holder's own pending release may be the reason, so the loss is then
+     * deferred until that request has ended. The lease's deadline still applies meanwhile.
+     */
+    synchronized void renewalRejected() {
+        isRenewalRejected = true;
+        if (pendingReleases == 0) {
+            endAsRevoked();
+        }
+    }
+
+    /** Call before sending a request that may release the lease. */
+    synchronized void beginPendingRelease() {
+        pendingReleases++;
+    }
+
+    /** Call after recording that request's result. Reports a deferred loss, unless the lease was released. */
+    synchronized void endPendingRelease() {
+        pendingReleases--;
+        if (isRenewalRejected) {
+            renewalRejected();
+        }
     }
 
     /** Ends the lease, and returns whether the caller is the first to give it back. A lost lease is given back too. */

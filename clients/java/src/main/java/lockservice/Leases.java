@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jetbrains.annotations.Nullable;
 
 /** Acquires, renews and releases the leases of one client. Thread-safe. */
@@ -97,12 +98,16 @@ final class Leases {
         return isFirst;
     }
 
-    /** Records that a transaction has released the lease with this id. */
-    void forget(String id) {
-        Lease lease = held.get(id);
-        if (lease != null) {
-            claimRelease(lease.state);
+    /** Returns the held leases that these operations of a transaction release. */
+    List<LeaseState> releasedBy(JsonNode operations) {
+        List<LeaseState> released = new ArrayList<>();
+        for (JsonNode operation : operations) {
+            Lease lease = held.get(operation.at("/release/leaseId").asText());
+            if (lease != null) {
+                released.add(lease.state);
+            }
         }
+        return released;
     }
 
     /**
@@ -163,14 +168,14 @@ final class Leases {
         return Call.idempotent("/v1/leases/renew", idsOf(leases).with("ttlMs", ttl));
     }
 
-    static void recordRenewal(List<LeaseState> leases, Response response) {
+    static void recordRenewal(List<LeaseState> leases, Response response, Consumer<LeaseState> onRejected) {
         Map<String, Grant> renewed = new HashMap<>();
         response.list("renewed", Grant.class).forEach(grant -> renewed.put(grant.leaseId(), grant));
         for (LeaseState lease : leases) {
             if (renewed.containsKey(lease.id)) {
                 lease.renewed(response.sentAt(), renewed.get(lease.id).ttl());
             } else {
-                lease.endAsRevoked();
+                onRejected.accept(lease);
             }
         }
     }
@@ -205,7 +210,7 @@ final class Leases {
 
     private void renewOnce(List<LeaseState> leases, int skip) throws InterruptedException {
         try {
-            recordRenewal(leases, requester.sendOnce(renewCall(leases, null), skip));
+            recordRenewal(leases, requester.sendOnce(renewCall(leases, null), skip), LeaseState::renewalRejected);
         } catch (ClientClosedException e) {
             // The leases have ended with the client.
         } catch (LockServiceException e) {

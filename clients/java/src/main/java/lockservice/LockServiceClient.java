@@ -1,7 +1,6 @@
 package lockservice;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -190,11 +189,19 @@ public final class LockServiceClient implements AutoCloseable {
     @ApiStatus.Experimental
     public TransactionResult transact(List<?> conditions, List<?> then, List<?> otherwise) {
         Fields fields = Fields.of("if", json.toTree(conditions)).with("then", json.toTree(then)).with("else", json.toTree(otherwise));
-        TransactionResult result = requester.send(Call.post("/v1/transactions", fields)).as(TransactionResult.class);
-        for (JsonNode operation : fields.json().get(result.succeeded() ? "then" : "else")) {
-            leases.forget(operation.at("/release/leaseId").asText());
+        List<LeaseState> releasedByThen = leases.releasedBy(fields.json().path("then"));
+        List<LeaseState> releasedByElse = leases.releasedBy(fields.json().path("else"));
+        releasedByThen.forEach(LeaseState::beginPendingRelease);
+        releasedByElse.forEach(LeaseState::beginPendingRelease);
+        try {
+            TransactionResult result = requester.send(Call.post("/v1/transactions", fields)).as(TransactionResult.class);
+            List<LeaseState> released = result.succeeded() ? releasedByThen : releasedByElse;
+            released.forEach(leases::claimRelease);
+            return result;
+        } finally {
+            releasedByThen.forEach(LeaseState::endPendingRelease);
+            releasedByElse.forEach(LeaseState::endPendingRelease);
         }
-        return result;
     }
 
     /**

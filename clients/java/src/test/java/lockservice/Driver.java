@@ -91,7 +91,9 @@ public final class Driver {
                 return keep(name, client.election(name).withTtl(ttl).campaign(wait));
             }
             case "lease" -> {
-                return Map.of("held", leases.get(name).isHeld(), "remainingMs", leases.get(name).remaining().toMillis());
+                Lease lease = leases.get(name);
+                boolean isLost = lease.state.status() == LeaseState.Status.LOST;
+                return Map.of("held", lease.isHeld(), "lost", isLost, "remainingMs", lease.remaining().toMillis());
             }
             case "lost" -> {
                 CountDownLatch lost = new CountDownLatch(1);
@@ -99,6 +101,11 @@ public final class Driver {
                 lost.await();
             }
             case "release" -> leases.get(name).release();
+            case "resign" -> client.election(name).resign(leases.get(name), step.get("successor").asText());
+            case "transact" -> {
+                Object release = Map.of("release", Map.of("leaseId", leases.get(name).id()));
+                return Map.of("succeeded", client.transact(List.of(), List.of(release), List.of()).succeeded());
+            }
             case "increment" -> {
                 return Map.of("value", client.counter(name).increment(step.path("by").asLong(1)));
             }
