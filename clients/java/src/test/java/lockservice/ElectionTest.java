@@ -81,6 +81,7 @@ class ElectionTest extends TestService {
         assertEquals("b", client.elections(name).get(0).leader().value().asText());
         assertTrue(other.election(name).tryCampaign().isEmpty());
         CompletableFuture<Lease> successor = other.election(name).campaignAsync();
+        eventually(() -> election.get().candidates().contains("bob"));
 
         election.resign(leadership, "bob");
 

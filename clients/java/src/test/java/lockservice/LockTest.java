@@ -49,6 +49,7 @@ class LockTest extends TestService {
     void grantsThatRaceWithCancellationAreReleasedDespiteTheirMinimumHold() throws Exception {
         for (int round = 0; round < 20; round++) {
             Lease holder = other.lock(name).acquire();
+            awaitWaiters(0);
             CompletableFuture<Lease> waiter = client.lock(name).withTtl(LONG).withMinHold(LONG).acquireAsync();
             awaitWaiters(1);
 

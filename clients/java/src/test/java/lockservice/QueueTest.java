@@ -163,13 +163,16 @@ class QueueTest extends TestService {
         };
         try (FakeService service = new FakeService(script);
                 LockServiceClient consumer = service.client().build()) {
+            CompletableFuture<Integer> settledBefore = new CompletableFuture<>();
             MessageHandler<String> handler = message -> {
                 delivered.set(true);
                 assertThrows(InterruptedException.class, TestService::block);
+                settledBefore.complete(service.requestsTo("ack").size());
             };
             consumer.queue(name, String.class).worker(handler).lease(Duration.ofSeconds(2)).shutdownTimeout(Duration.ZERO).start();
 
-            eventually(() -> service.requestsTo("ack").size() > 0);
+            int earlier = settledBefore.get();
+            eventually(() -> service.requestsTo("ack").size() > earlier);
             assertEquals(List.of(), service.requestsTo("/ack"));
         }
     }

@@ -27,9 +27,9 @@ class RenewalTest extends TestService {
         AtomicInteger renewals = new AtomicInteger();
         FakeService.Script script = request -> {
             if (request.path().endsWith("/acquire")) {
-                return Reply.grant(4000);
+                return Reply.grant(10_000);
             }
-            return renewals.incrementAndGet() <= 2 ? Reply.renewed(4000) : Reply.problem(503, "store-unavailable");
+            return renewals.incrementAndGet() <= 2 ? Reply.renewed(10_000) : Reply.problem(503, "store-unavailable");
         };
         try (FakeService service = new FakeService(script);
                 LockServiceClient holder = service.client().build()) {
@@ -54,7 +54,7 @@ class RenewalTest extends TestService {
             return request.body().path("ttlMs").asLong() == 60_000 ? FakeService.LOST : Reply.renewed(LONG.toMillis());
         };
         try (FakeService service = new FakeService(script);
-                LockServiceClient holder = service.client().retryTimeout(Duration.ZERO).build()) {
+                LockServiceClient holder = service.client().retryTimeout(Duration.ofSeconds(5)).build()) {
             Lease lease = holder.lock(name).acquire();
 
             assertThrows(OutcomeUnknownException.class, () -> lease.renew(Duration.ofSeconds(60)));

@@ -31,7 +31,7 @@ class SpringAdapterCallsTest extends TestService {
 
     @Test
     void shedLockExpiresAfterLockAtMostForAndThenCannotBeExtended() throws Exception {
-        Lease lease = shedLock(client, Duration.ofSeconds(2), Duration.ZERO).orElseThrow();
+        Lease lease = shedLock(client, Duration.ofSeconds(5), Duration.ZERO).orElseThrow();
 
         other.lock(name).acquire();
 

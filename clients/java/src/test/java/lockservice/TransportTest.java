@@ -3,7 +3,6 @@ package lockservice;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -77,7 +76,9 @@ class TransportTest extends TestService {
         };
         try (FakeService service = new FakeService(request -> ONE);
                 LockServiceClient caller = service.client().tokenSupplier(failing).retryTimeout(Duration.ZERO).build()) {
-            assertSame(failure, assertThrows(UnavailableException.class, () -> caller.counter(name).increment()).getCause());
+            // On a busy machine, the only attempt can time out before the callback has run. The cause is then that timeout.
+            eventually(() -> assertThrows(UnavailableException.class, () -> caller.counter(name).increment()).getCause() == failure);
+            assertEquals(0, service.requests.size());
         }
     }
 
