@@ -51,6 +51,7 @@ public sealed class GeneratedClients : IAsyncLifetime
             $"/input:{s_contract}",
             "/output:NSwag/Client.cs",
             "/namespace:NSwagClient",
+            "/generateOptionalParameters:true",
             $"/classname:{Name}"
         );
         return await CompileAsync("NSwag");

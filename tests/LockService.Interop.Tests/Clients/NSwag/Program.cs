@@ -5,33 +5,45 @@ string name = args[1];
 using var http = new HttpClient();
 var service = new LockServiceClient(http) { BaseUrl = args[0] };
 
-LeaseReply lease = await service.AcquireLockAsync(name, NewKey(), new AcquireRequest { Owner = "worker-1" });
+LeaseReply lease = await service.AcquireLockAsync(name, idempotency_Key: NewKey(), body: new AcquireRequest { Owner = "worker-1" });
 Console.WriteLine($"acquired by {lease.Owner} for {lease.TtlMs} ms");
-await PrintRejectionAsync(() => service.AcquireLockAsync(name, NewKey(), new AcquireRequest { Owner = "worker-2" }));
-LeaseReply renewed = await service.RenewLockAsync(name, NewKey(), new RenewRequest { LeaseId = lease.LeaseId, TtlMs = 60_000 });
+await PrintRejectionAsync(() => service.AcquireLockAsync(name, idempotency_Key: NewKey(), body: new AcquireRequest { Owner = "worker-2" }));
+LeaseReply renewed = await service.RenewLockAsync(
+    name,
+    idempotency_Key: NewKey(),
+    body: new RenewRequest { LeaseId = lease.LeaseId, TtlMs = 60_000 }
+);
 Console.WriteLine($"renewed for {renewed.TtlMs} ms");
 
 VerifyReply verified = await service.VerifyLockAsync(name, new VerifyRequest { FencingToken = lease.FencingToken });
 Console.WriteLine(verified.Valid ? "the token is valid" : "the token is not valid");
-await service.ForceReleaseLockAsync(name, reason: null, NewKey());
-await PrintRejectionAsync(() => service.RenewLockAsync(name, NewKey(), new RenewRequest { LeaseId = lease.LeaseId }));
-lease = await service.AcquireLockAsync(name, NewKey(), new AcquireRequest());
-await service.ReleaseLockAsync(name, NewKey(), new ReleaseLockRequest { LeaseId = lease.LeaseId });
+await service.ForceReleaseLockAsync(name, idempotency_Key: NewKey());
+await PrintRejectionAsync(() =>
+    service.RenewLockAsync(name, idempotency_Key: NewKey(), body: new RenewRequest { LeaseId = lease.LeaseId })
+);
+lease = await service.AcquireLockAsync(name, idempotency_Key: NewKey(), body: new AcquireRequest());
+await service.ReleaseLockAsync(name, idempotency_Key: NewKey(), body: new ReleaseLockRequest { LeaseId = lease.LeaseId });
 LockReply released = await service.GetLockAsync(name);
 Console.WriteLine($"released: {released.Holders.Count} holders");
 
-await service.TakeRateLimitAsync(name, NewKey(), new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 });
-await PrintRejectionAsync(() => service.TakeRateLimitAsync(name, NewKey(), new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 }));
+await service.TakeRateLimitAsync(name, idempotency_Key: NewKey(), body: new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 });
+await PrintRejectionAsync(() =>
+    service.TakeRateLimitAsync(name, idempotency_Key: NewKey(), body: new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 })
+);
 
-await service.IncrementCounterAsync(name, NewKey(), new IncrementRequest { By = 5 });
-CounterReply counter = await service.GetCounterAsync(name, atLeast: null, atMost: null, waitMs: null, if_None_Match: null);
+await service.IncrementCounterAsync(name, idempotency_Key: NewKey(), body: new IncrementRequest { By = 5 });
+CounterReply counter = await service.GetCounterAsync(name);
 Console.WriteLine($"counted to {counter.Value}");
 
-await service.EnqueueMessagesAsync(name, NewKey(), new EnqueueRequest { Body = new { file = "a.png" } });
-DequeueReply dequeued = await service.DequeueMessagesAsync(name, NewKey(), new DequeueRequest());
+await service.EnqueueMessagesAsync(name, idempotency_Key: NewKey(), body: new EnqueueRequest { Body = new { file = "a.png" } });
+DequeueReply dequeued = await service.DequeueMessagesAsync(name, idempotency_Key: NewKey(), body: new DequeueRequest());
 MessageReply message = dequeued.Messages.Single();
 Console.WriteLine($"received {((JObject)message.Body)["file"]}");
-AckReply acknowledged = await service.AckMessagesAsync(name, NewKey(), new AckRequest { LeaseIds = [message.LeaseId] });
+AckReply acknowledged = await service.AckMessagesAsync(
+    name,
+    idempotency_Key: NewKey(),
+    body: new AckRequest { LeaseIds = [message.LeaseId] }
+);
 Console.WriteLine($"acknowledged {acknowledged.Acked}");
 
 static string NewKey() => Guid.NewGuid().ToString();
