@@ -236,16 +236,13 @@ public class LeadershipHandle : LeaseHandle
     }
 
     /// <summary>
-    /// Resigns in favour of the named candidate. If that candidate is not waiting, the first one in the queue takes over.
+    /// Resigns in favour of the named candidate. If that candidate is not waiting, the first one in the queue takes over. If the
+    /// leadership was already lost, this cancels <see cref="LeaseHandle.Lost"/> and does not throw.
     /// </summary>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual async Task ResignAsync(string successor, CancellationToken cancellationToken = default)
     {
         var request = new ResignRequest { LeaseId = LeaseId, Successor = successor };
-        if (!await TryReleaseWithAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false))
-        {
-            // The leadership had already ended, which is not an error for a leader that resigns.
-            Forget();
-        }
+        _ = await TryReleaseWithAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false);
     }
 }

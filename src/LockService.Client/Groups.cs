@@ -127,7 +127,7 @@ public class MemberHandle : LeaseHandle
     /// the function returns early, the partition stays assigned but idle. If it throws, all partitions stop and this call throws.
     /// </param>
     /// <param name="cancellationToken">Stops the work. The partitions are reassigned when the membership ends.</param>
-    /// <exception cref="LeaseLostException">The membership was lost. All functions have ended.</exception>
+    /// <exception cref="LeaseLostException">The membership was lost or released. All functions have ended.</exception>
     /// <exception cref="LockServiceException">
     /// Other members use a different number of partitions, or the service rejected the request.
     /// </exception>

@@ -57,7 +57,7 @@ public abstract class LeaseHandle : IAsyncDisposable
     {
         get
         {
-            _ = Lease.IsHeld;
+            _ = IsHeld;
             return Lease.Lost;
         }
     }
@@ -144,7 +144,7 @@ public abstract class LeaseHandle : IAsyncDisposable
     }
 
     /// <summary>Ends the lease with a request other than a plain release.</summary>
-    /// <returns>False if the lease had already ended.</returns>
+    /// <returns>False if the lease had already ended. That is a loss, unless the holder had released the lease.</returns>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     private protected async Task<bool> TryReleaseWithAsync(Call call, CancellationToken cancellationToken)
     {
@@ -154,6 +154,11 @@ public abstract class LeaseHandle : IAsyncDisposable
             CallResult result = await Leases.Calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
             if (!result.SucceededUnless(ErrorCodes.LeaseLost))
             {
+                if (_released == 0)
+                {
+                    Lease.End();
+                }
+
                 return false;
             }
 

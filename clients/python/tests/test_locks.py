@@ -235,3 +235,12 @@ def test_stop_ends_both_the_leader_and_the_standby(client: Client) -> None:
         stop_leader.set()
         assert leader.result(TIMEOUT) is True
     client.election("stopped", wait=TIMEOUT).campaign()
+
+
+def test_resignation_of_deposed_leader_signals_the_loss(client: Client) -> None:
+    election = client.election("resigned-too-late", ttl=3600)
+    leadership = election.campaign()
+    election.depose()
+    with pytest.raises(LeaseLost):
+        leadership.resign()
+    assert leadership.lost.is_set()

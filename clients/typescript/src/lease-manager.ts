@@ -119,13 +119,25 @@ export class LeaseManager implements LeaseOperations {
   }
 
   /** Ends a lease with a request other than a plain release. @throws LeaseLost */
-  async releaseWith(lease: Lease, request: Request & { body: object }): Promise<void> {
-    lease.beginPendingRelease();
-    try {
+  releaseWith(lease: Lease, request: Request & { body: object }): Promise<void> {
+    return this.withPendingRelease([lease], async () => {
       await this.sendAsHolder(lease, request);
       this.forget(lease);
+    });
+  }
+
+  /** Runs a request that may release the leases. `send` must call `forget` for each lease that it has released. */
+  async withPendingRelease<T>(leases: Lease[], send: () => Promise<T>): Promise<T> {
+    leases.forEach((lease) => lease.beginPendingRelease());
+    try {
+      return await send();
     } finally {
-      lease.endPendingRelease();
+      for (const lease of leases) {
+        lease.endPendingRelease();
+        if (!lease.isHeld) {
+          this.#renewer.remove(lease);
+        }
+      }
     }
   }
 

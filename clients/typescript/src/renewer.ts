@@ -60,7 +60,9 @@ export class Renewer {
       const ttlMs = ttls.get(lease.leaseId);
       if (ttlMs === undefined) {
         lease.renewalRejected();
-        this.remove(lease);
+        if (!lease.isHeld) {
+          this.remove(lease);
+        }
       } else {
         lease.extend(sentAt, ttlMs);
         this.#dueTimes.set(lease, sentAt + ttlMs / 3);

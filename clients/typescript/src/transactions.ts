@@ -20,16 +20,12 @@ export async function transact(requester: Requester, leases: LeaseManager, trans
     (operations ?? []).flatMap(({ release }) => (release && leases.find(release.leaseId)) ?? []);
   const releasedByThen = releasedBy(transaction.then);
   const releasedByElse = releasedBy(transaction.else);
-  const pending = [...releasedByThen, ...releasedByElse];
-  pending.forEach((lease) => lease.beginPendingRelease());
-  try {
+  return leases.withPendingRelease([...releasedByThen, ...releasedByElse], async () => {
     const reply = await requester.json<Schemas["TransactionReply"]>({ method: "POST", path: "/v1/transactions", body: transaction });
     for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
       leases.forget(lease);
     }
 
     return reply;
-  } finally {
-    pending.forEach((lease) => lease.endPendingRelease());
-  }
+  });
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, OutcomeUnknown } from "lockservice";
+import { granted } from "./fakes.js";
 import { eventually, Proxy, type Service } from "./service.js";
 
 export function testCleanup({ url }: Service): void {
@@ -36,5 +37,34 @@ export function testCleanup({ url }: Service): void {
     await eventually("the consumer has given up", () => errors.length > 0);
     await consuming;
     assert.ok(errors[0] instanceof OutcomeUnknown);
+  });
+
+  test("close aborts the signal of a lease whose loss a pending transaction defers", async () => {
+    let renewals = 0;
+    let isClosed = false;
+    const fetch = async (target: unknown) => {
+      switch (String(target).split("/").at(-1)) {
+        case "acquire":
+          return granted();
+        case "revoked":
+          return new Response("event: resync\ndata: {}\n\n", { headers: { "Content-Type": "text/event-stream" } });
+        case "renew":
+          renewals++;
+          return Response.json({ renewed: [], lost: ["secret-lease"] });
+        case "transactions":
+          await eventually("the client is closed", () => isClosed);
+          return Response.json({ succeeded: false, results: [] });
+        default:
+          return Response.json({ lost: [] });
+      }
+    };
+    const client = new Client({ url, fetch });
+    const { leaseId, signal } = await client.lock("deferred");
+    const transaction = Promise.allSettled([client.transaction({ then: [{ release: { leaseId } }] })]);
+    await eventually("a renewal is rejected", () => renewals > 0);
+    await client.close();
+    isClosed = true;
+    assert.ok(signal.aborted);
+    await transaction;
   });
 }

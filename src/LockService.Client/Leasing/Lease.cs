@@ -15,8 +15,9 @@ internal sealed class Lease : IDisposable
     private readonly TimeProvider _clock;
     private readonly TimeSpan _margin;
     private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenSource _disposed = new();
     private volatile bool _isLost;
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
     private bool _isRenewalRejected;
     private int _pendingReleases;
     private long _countedFrom;
@@ -45,6 +46,9 @@ internal sealed class Lease : IDisposable
 
     /// <summary>Cancelled an instant after the watchdog or a read of <see cref="IsHeld"/> finds that the lease is lost.</summary>
     internal CancellationToken Lost => _isLost && !_lost.IsCancellationRequested ? new CancellationToken(canceled: true) : _lost.Token;
+
+    /// <summary>Cancelled when the holder ends the lease. <see cref="Lost"/> no longer stops work at the deadline after that.</summary>
+    internal CancellationToken Disposed => _disposed.Token;
 
     /// <summary>The time until the lease can expire; negative if it may have expired already.</summary>
     internal TimeSpan Remaining => _clock.GetElapsedTime(_clock.GetTimestamp(), Volatile.Read(ref _expiry));
@@ -171,7 +175,7 @@ internal sealed class Lease : IDisposable
     /// <summary>Marks the lease as lost if its deadline has passed, and otherwise schedules the next check.</summary>
     internal void Watch()
     {
-        if (!IsHeld)
+        if (_isDisposed || !IsHeld)
         {
             return;
         }
@@ -194,6 +198,7 @@ internal sealed class Lease : IDisposable
             LeaseWatchdog.Cancel(this);
         }
 
+        _ = _disposed.CancelAsync();
         EndHold(isLost: false);
     }
 

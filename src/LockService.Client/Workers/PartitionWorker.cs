@@ -20,7 +20,7 @@ internal sealed class PartitionWorker(
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost, lease.Disposed);
         try
         {
             AssignmentReply? last = null;
@@ -41,7 +41,7 @@ internal sealed class PartitionWorker(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The caller cancelled, the lease was lost or a task failed. The code below distinguishes these.
+            // The caller cancelled, the lease ended or a task failed. The code below distinguishes these.
         }
         finally
         {

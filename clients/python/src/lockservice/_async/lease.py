@@ -115,7 +115,12 @@ class AsyncLease:
         """Sends a request that ends the lease in another way than ``release``."""
         self._check_process()
         with self._state.pending_release():
-            await self._session.send(request)
+            try:
+                await self._session.send(request)
+            except LeaseLost:
+                if self.is_held:
+                    self._state.lost.set()
+                raise
             self._session.lease_manager.forget(self._state)
 
     def _check_process(self) -> None:

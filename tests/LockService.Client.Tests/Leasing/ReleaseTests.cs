@@ -1,0 +1,67 @@
+using System.Net;
+using LockService.Client.Leasing;
+using LockService.Contracts;
+using LockService.Contracts.Transactions;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Client.Tests.Leasing;
+
+/// <summary>What a handle reports after its holder has ended the lease.</summary>
+public sealed class ReleaseTests
+{
+    [Fact]
+    public async Task Resignation_of_a_deposed_leader_signals_the_loss()
+    {
+        using FakeService service = RespondWith(Grant(), FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost));
+        await using LockServiceClient client = service.NewClient();
+        await using LeadershipHandle leadership = await client.Elections.CampaignAsync("a");
+
+        await leadership.ResignAsync("next");
+
+        Assert.True(leadership.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Released_lease_is_not_reported_as_lost_after_its_deadline()
+    {
+        using FakeService service = RespondWith(Grant(), new HttpResponseMessage());
+        await using LockServiceClient client = service.NewClient();
+        LeadershipHandle leadership = await client.Elections.CampaignAsync("a");
+        await leadership.DisposeAsync();
+
+        // Moves the deadline into the past.
+        leadership.Lease.Extend(LeaseClock.Instance.GetTimestamp(), TimeSpan.Zero);
+
+        Assert.False(leadership.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Partition_work_stops_when_a_transaction_releases_the_membership_while_the_assignment_poll_hangs()
+    {
+        using FakeService service = RespondWith(Grant(), FakeService.Ok(new TransactionReply(true, [])));
+        await using LockServiceClient client = service.NewClient();
+        await using MemberHandle member = await client.Groups.JoinAsync("a", "ann");
+        Task sharing = member.ShareWorkAsync(1, (_, _) => Task.CompletedTask);
+
+        await client.Transactions.RunAsync(new() { Then = [new() { Release = new() { LeaseId = member.LeaseId } }] });
+
+        await Assert.ThrowsAsync<LeaseLostException>(() => Eventually.CompletesAsync("the work stops", sharing));
+    }
+
+    private static HttpResponseMessage Grant() =>
+        new() { Content = new StringContent("""{"name":"a","leaseId":"id","fencingToken":1,"ttlMs":3600000}""") };
+
+    /// <summary>Returns the responses in order. The revocation stream and assignment polls get no response.</summary>
+    private static FakeService RespondWith(params HttpResponseMessage[] responses)
+    {
+        var remaining = new Queue<HttpResponseMessage>(responses);
+        return new FakeService
+        {
+            Next = (request, cancellationToken) =>
+                request.RequestUri!.Segments[^1] is "revoked" or "assignment"
+                    ? FakeService.HangAsync(cancellationToken)
+                    : Task.FromResult(remaining.Dequeue()),
+        };
+    }
+}
