@@ -15,7 +15,7 @@
 {{- $api := printf "%s/v1/" (.Values.settings.PathBase | default "" | trimSuffix "/") -}}
 haproxy.org/backend-config-snippet: |
   acl has_name path_reg ^{{ $api }}[^/]+/.
-  acl is_unrouted path_beg {{ $api }}leases/ {{ $api }}multilocks/
+  acl is_unrouted path_beg {{ $api }}leases/
   http-request set-var(txn.resource) path,field({{ splitList "/" $api | len }},/,2) if has_name !is_unrouted
   balance hash var(txn.resource)
   hash-type consistent

@@ -33,8 +33,6 @@ internal static partial class ShownResponse
         "electedAt",
         "generation",
         "joinedAt",
-        "participant",
-        "nextAt",
     ];
 
     /// <returns>A description of the differences, or an empty string if there are none.</returns>
