@@ -37,7 +37,7 @@ x-zookeeper-environment: &zookeeper-environment
   # Allow the whole range of LockService__SessionTimeoutMs.
   ZOO_CFG_EXTRA: minSessionTimeout=1000 maxSessionTimeout=60000
   # If you change -Xmx, set LockService__ZooKeeperMegabytes to match.
-  JVMFLAGS: -Xmx512m -Dzookeeper.extendedTypesEnabled=true
+  JVMFLAGS: -Xmx1024m -Dzookeeper.extendedTypesEnabled=true
 
 services:
   lockservice:
@@ -54,6 +54,8 @@ services:
     environment:
       LockService__Store: zookeeper
       LockService__ZooKeeper: zookeeper1:2181,zookeeper2:2181,zookeeper3:2181
+      # The heap (-Xmx) of the ZooKeeper servers, which determines the storage limits.
+      LockService__ZooKeeperMegabytes: "1024"
       # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
       LockService__Anonymous: "true"
       # The host name that other containers use. Other names, except localhost, are rejected to prevent DNS rebinding.

@@ -14,7 +14,8 @@ port=${ZOOKEEPER_PORT:-2181}
 # ZooKeeper does not lock its data directory, so two servers could share the files by accident. Naming the directory after the port prevents
 # that: a second server with the same directory also has the same port, and fails to bind.
 data=$repository/.data/zookeeper-$port
-jvm_flags='-Xmx512m -Dzookeeper.extendedTypesEnabled=true'
+heap_megabytes=1024
+jvm_flags="-Xmx${heap_megabytes}m -Dzookeeper.extendedTypesEnabled=true"
 
 fail() {
   echo "run.sh: $1" >&2
@@ -56,7 +57,8 @@ JMXDISABLE=true ZOO_LOG_DIR=$data SERVER_JVMFLAGS=$jvm_flags "$zk_server" start-
 zookeeper=$!
 
 # No need to wait for ZooKeeper: the service keeps trying to connect.
-LockService__Store=zookeeper LockService__ZooKeeper=127.0.0.1:$port dotnet run --project "$repository/src/LockService.Api" -- "$@" &
+LockService__Store=zookeeper LockService__ZooKeeper=127.0.0.1:$port LockService__ZooKeeperMegabytes=$heap_megabytes \
+  dotnet run --project "$repository/src/LockService.Api" -- "$@" &
 service=$!
 
 while kill -0 "$zookeeper" 2> /dev/null; do

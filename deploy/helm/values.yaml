@@ -7,7 +7,8 @@ imagePullSecrets: []
 
 replicas: 2
 resources:
-  requests: { cpu: 250m, memory: 256Mi }
+  # With less than one CPU, a new instance can collapse under a surge. Set no CPU limit; see docs/operations/deployment.md#cpu.
+  requests: { cpu: 1, memory: 256Mi }
   limits: { memory: 1Gi }
 nodeSelector: {}
 tolerations: []
@@ -59,10 +60,10 @@ zookeeper:
   # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
   image: zookeeper:3.9.4
   # The JVM heap size, which determines the storage quotas (docs/reference/limits.md). The pod's memory limit is twice this value.
-  heapMegabytes: 512
+  heapMegabytes: 1024
   # Enough for the default DataMegabytesPerSecond, this heap and 2,000 requests per second. If you change one of them, use the formula in
   # docs/operations/deployment.md#disk-size.
-  storage: 100Gi
+  storage: 125Gi
   # Defaults to the cluster's default storage class.
   storageClassName: ""
   nodeSelector: {}

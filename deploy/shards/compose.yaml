@@ -18,6 +18,8 @@ x-instance: &instance
 
 x-instance-environment: &instance-environment
   LockService__Store: zookeeper
+  # The heap (-Xmx) of the ZooKeeper servers in ../compose.yaml.
+  LockService__ZooKeeperMegabytes: "1024"
   # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
   LockService__Anonymous: "true"
   LockService__AllowedHosts: proxy

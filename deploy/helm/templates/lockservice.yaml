@@ -69,8 +69,10 @@ spec:
           # Only the readiness probe depends on ZooKeeper, because restarting the pod would not fix a ZooKeeper outage.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: {{ include "lockservice.scheme" . | upper }} }
+            # Restart only after a minute without a response. A busy instance responds late, and its replacement would be slower still.
             periodSeconds: 10
-            timeoutSeconds: 3
+            timeoutSeconds: 10
+            failureThreshold: 6
           readinessProbe:
             httpGet: { path: /readyz, port: api, scheme: {{ include "lockservice.scheme" . | upper }} }
             periodSeconds: 1
@@ -80,6 +82,7 @@ spec:
           startupProbe:
             httpGet: { path: /livez, port: api, scheme: {{ include "lockservice.scheme" . | upper }} }
             periodSeconds: 1
+            timeoutSeconds: 10
             failureThreshold: 60
           resources: {{ toJson .Values.resources }}
           securityContext:
