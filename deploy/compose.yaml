@@ -37,7 +37,8 @@ x-zookeeper-environment: &zookeeper-environment
   # Allow the whole range of LockService__SessionTimeoutMs.
   ZOO_CFG_EXTRA: minSessionTimeout=1000 maxSessionTimeout=60000
   # If you change -Xmx, set LockService__ZooKeeperMegabytes to match.
-  JVMFLAGS: -Xmx1024m -Dzookeeper.extendedTypesEnabled=true
+  # The instances have few connections, so ZooKeeper's worker pools would only add thread switches.
+  JVMFLAGS: -Xmx1024m -Dzookeeper.extendedTypesEnabled=true -Dzookeeper.nio.numWorkerThreads=0 -Dzookeeper.commitProcessor.numWorkerThreads=0
 
 services:
   lockservice:

@@ -16,6 +16,8 @@ port=${ZOOKEEPER_PORT:-2181}
 data=$repository/.data/zookeeper-$port
 heap_megabytes=1024
 jvm_flags="-Xmx${heap_megabytes}m -Dzookeeper.extendedTypesEnabled=true"
+# The service has few connections, so ZooKeeper's worker pools would only add thread switches.
+jvm_flags="$jvm_flags -Dzookeeper.nio.numWorkerThreads=0 -Dzookeeper.commitProcessor.numWorkerThreads=0"
 
 fail() {
   echo "run.sh: $1" >&2

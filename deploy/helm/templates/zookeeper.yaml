@@ -83,7 +83,11 @@ spec:
                 {{- if .Values.serviceMonitor.enabled }}
                 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
                 {{- end }}
-            - { name: JVMFLAGS, value: "-Xmx{{ $heap }}m -Dzookeeper.extendedTypesEnabled=true" }
+            # The instances have few connections, so ZooKeeper's worker pools would only add thread switches.
+            - name: JVMFLAGS
+              value: >-
+                -Xmx{{ $heap }}m -Dzookeeper.extendedTypesEnabled=true
+                -Dzookeeper.nio.numWorkerThreads=0 -Dzookeeper.commitProcessor.numWorkerThreads=0
           ports:
             - { name: client, containerPort: 2181 }
             - { name: quorum, containerPort: 2888 }
