@@ -16,6 +16,8 @@ TIME = "2026-01-31T09:15:00.000Z"
 """A fixed timestamp. Clients must not use the service's wall clock to track leases."""
 PAGE = 2
 """Pages are short, so that clients must follow the pagination."""
+WITHOUT_RECORD = ("renew", "extend", "release", "resign", "ack", "nack")
+"""The operations that only renew or end a lease. The service ignores their idempotency keys."""
 
 
 @dataclass
@@ -80,7 +82,6 @@ class Model:
         """The TTL of each lease, in milliseconds."""
         self._counters: dict[str, int] = {}
         self._config: dict[str, tuple[int, bytes]] = {}
-        self._fences: dict[str, int] = {}
         self._taken: dict[str, int] = {}
         self._ready: dict[str, list[dict[str, Any]]] = {}
         self._delivered: dict[str, dict[str, Any]] = {}
@@ -96,7 +97,7 @@ class Model:
         work = getattr(self, f"_{kind}_{verb}".replace("-", "_"), None)
         if work is None:
             return problem(404, "not-found")
-        key = request.headers.get("idempotency-key", "")
+        key = "" if verb in WITHOUT_RECORD else request.headers.get("idempotency-key", "")
         with self._changed:
             before = self._latest.get(key, request) if key else request
             if (before.target, before.body) != (request.target, request.body):
@@ -185,8 +186,9 @@ class Model:
         return reply(released=len(released), lost=[one for one in ids if one not in released])
 
     def _locks_release(self, request: Request, name: str) -> Response:
+        is_held = request.json()["leaseId"] in self._leases
         self._leases_release(request)
-        return Response(204, {})
+        return Response(204, {}) if is_held else problem(410, "lease-lost")
 
     _semaphores_release = _elections_resign = _locks_release
 
@@ -231,13 +233,6 @@ class Model:
             return problem(429, "rate-limited", 1500, name=name, allowed=False, remaining=0, resetMs=1500)
         return reply(name=name, allowed=True, remaining=remaining, retryAfterMs=0, resetMs=1000)
 
-    def _fences_pass(self, request: Request, name: str) -> Response:
-        highest, token = self._fences.get(name, 0), request.json()["fencingToken"]
-        if token < highest:
-            return problem(409, "stale-token", highest=highest)
-        self._fences[name] = token
-        return reply(resource=name, highest=token)
-
     def _queues_enqueue(self, request: Request, name: str) -> Response:
         body = request.json()
         ids = []
@@ -266,14 +261,16 @@ class Model:
 
     def _queues_ack(self, request: Request, name: str) -> Response:
         acked = [one for one in request.json()["leaseIds"] if self._delivered.pop(one, None)]
-        return reply(acked=len(acked), lost=[one for one in request.json()["leaseIds"] if one not in acked])
+        lost = [one for one in request.json()["leaseIds"] if one not in acked]
+        return reply(acked=len(acked), lost=lost) if acked else problem(410, "lease-lost", lost=lost)
 
     def _queues_nack(self, request: Request, name: str) -> Response:
         body, lost = request.json(), []
         for lease in body["leaseIds"]:
             if message := self._delivered.pop(lease, None):
-                message["readyAt"] = time.monotonic() + body.get("delayMs", 0) / 1000
+                message["readyAt"] = time.monotonic() + body.get("delayMs", 1000) / 1000
                 self._ready[name].append(message)
             else:
                 lost.append(lease)
-        return reply(nacked=len(body["leaseIds"]) - len(lost), lost=lost)
+        nacked = len(body["leaseIds"]) - len(lost)
+        return reply(nacked=nacked, lost=lost) if nacked else problem(410, "lease-lost", lost=lost)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -141,6 +142,8 @@ def matches(expected: Any, actual: Any) -> bool:
     if isinstance(expected, dict):
         if expected and expected.keys() <= {"from", "to"}:
             return bool(expected.get("from", actual) <= actual <= expected.get("to", actual))
+        if "contains" in expected:
+            return all(text in actual for text in expected["contains"])
         if "length" in expected:
             return bool(len(actual) == expected["length"])
         return isinstance(actual, dict) and all(
@@ -168,9 +171,9 @@ def compare(expected: dict[str, Any], requests: list[Request], run: str) -> None
     expect({name: value for name, value in expected.items() if name in actual}, actual, "what was sent")
     for one in requests:
         if "without" in expected:
-            expect(False, expected["without"] in one.headers, f"whether {expected['without']} was sent")
-        if "withoutField" in expected:
-            expect(False, expected["withoutField"] in one.json(), f"whether {expected['withoutField']} was sent")
+            expect([], [name for name in one.headers if re.match(expected["without"], name)], "unwanted headers")
+        if "onlyFields" in expected:
+            expect([], [name for name in one.json() if name not in expected["onlyFields"]], "unwanted fields")
         path = [part.removeprefix(run) for part in one.parts]
         each = {"path": path, "headers": one.headers, "body": one.json() if "body" in expected else None}
         expect({name: value for name, value in expected.items() if name in each}, each, "what was sent")

@@ -124,6 +124,8 @@ class Service:
             return None
         if request.path.endswith("/leases/revoked") and "status" not in fault:
             return Response(200, {"Content-Type": "text/event-stream"}, events=fault.get("events", []))
+        if fault.get("applied"):
+            self._answer(request)
         answer = _scripted(fault) if "status" in fault else self._answer(request)
         if "change" in fault:
             answer = replace(answer, body=json.dumps({**json.loads(answer.body), **fault["change"]}).encode())
@@ -190,8 +192,6 @@ class _Instance(http.server.ThreadingHTTPServer):
 
     def __init__(self, service: Service, number: int, port: int = 0) -> None:
         super().__init__(("127.0.0.1", port), _Connection)
-        # A large receive buffer would hide the progress of a slow upload from the client.
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * 1024)
         self.service = service
         self.number = number
         self.connections: set[_Connection] = set()
@@ -242,7 +242,7 @@ class _Connection(http.server.BaseHTTPRequestHandler):
         headers = {name.lower(): value for name, value in self.headers.items()}
         request = Request(self.command, self.path.removeprefix(service.base_path), headers, b"", self.server.number)
         fault = service.take_fault(request)
-        request.body = self._read_body(fault.get("uploadMs", 0) / 1000)
+        request.body = self._read_body()
         if not self.path.startswith(f"{service.base_path}/v1/"):
             self._respond(problem(404, "wrong-base-path"), fault)
         elif "heartbeat" in headers.get("prefer", "") and fault.get("heartbeat", not fault.get("silent")):
@@ -310,18 +310,10 @@ class _Connection(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"%x\r\n%b\r\n" % (len(data), data))
         self.wfile.flush()
 
-    def _read_body(self, seconds: float) -> bytes:
-        """Reads the request body at a steady rate, over the given time."""
+    def _read_body(self) -> bytes:
         if self.headers.get("Transfer-Encoding") == "chunked":
             raise ValueError("The scripted service needs a Content-Length header.")
-        length = int(self.headers.get("Content-Length") or 0)
-        if not seconds:
-            return self.rfile.read(length)
-        parts = []
-        for index in range(_SLICES):
-            time.sleep(seconds / _SLICES)
-            parts.append(self.rfile.read(length * (index + 1) // _SLICES - length * index // _SLICES))
-        return b"".join(parts)
+        return self.rfile.read(int(self.headers.get("Content-Length") or 0))
 
     def _write_body(self, body: bytes, seconds: float) -> None:
         """Writes the response body at a steady rate, over the given time."""
