@@ -58,13 +58,6 @@ groups:
           summary: "More than 10% of the leases on {{ $labels.kind }} expire instead of being released."
           runbook_url: docs/operations/troubleshooting.md#leasesexpire
 
-      - alert: StaleTokens
-        expr: sum by (job, namespace) (increase(lockservice_fences_rejected_total{job="lockservice"}[10m])) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "A fence rejected a stale token: a client kept writing after it had lost its lease."
-          runbook_url: docs/operations/troubleshooting.md#staletokens
-
       - alert: MessagesNotTaken
         expr: >-
           sum by (job, namespace) (lockservice_queues_ready{job="lockservice"}) > 0

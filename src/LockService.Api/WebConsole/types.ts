@@ -15,19 +15,17 @@ type BodyOf<Operations> = Operations extends { get: { responses: { 200: { conten
   : never;
 
 /** `parseJson` returns a bigint for a value beyond 2^53. */
-type WithInt64<T, Key extends keyof T> = Omit<T, Key> & Record<Key, number | bigint>;
-export type Counter = WithInt64<Api["CounterReply"], "value">;
-export type Fence = WithInt64<Api["FenceReply"], "highest">;
+export type Counter = Omit<Api["CounterReply"], "value"> & { value: number | bigint };
 
 export type ConfigState = Api["ConfigReply"] & { text: string; etag: string; versions: Api["ConfigReply"][] };
-export type Named = { name: string } | { key: string } | { resource: string };
+export type Named = { name: string } | { key: string };
 export type ListReply<Item> = Omit<Api["LockListReply"], "items"> & { items: Item[] };
 
 /** A response with the `performance.now()` of its arrival, from which remaining times are counted down. */
 export type Timed<T = object> = T & { readAt: number };
 
 /** The fields of an event that the console reads. openapi.yaml has no schemas for events. */
-export type EventData = Partial<Record<"key" | "owner" | "candidate" | "member" | "participant" | "modifiedBy" | "messageId", string>>;
+export type EventData = Partial<Record<"key" | "owner" | "candidate" | "member" | "modifiedBy" | "messageId", string>>;
 
 export type Query = Record<string, string | number | boolean | null | undefined>;
 export type Send = typeof request;

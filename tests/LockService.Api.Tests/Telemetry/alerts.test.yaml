@@ -119,7 +119,6 @@ tests:
       - { series: 'lockservice_waiters{job="staging"}', values: 9x40 }
       - { series: 'lockservice_waiters_limit{job="staging"}', values: 10x40 }
       - { series: 'lockservice_leases_ended_total{job="staging", reason="expired"}', values: 0+1x40 }
-      - { series: 'lockservice_fences_rejected_total{job="staging"}', values: 0+1x40 }
       - { series: 'lockservice_queues_ready{job="staging"}', values: 5x40 }
       - { series: 'lockservice_queues_dead{job="staging"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="staging"}', values: 9x40 }
@@ -136,7 +135,6 @@ tests:
     input_series:
       - { series: 'up{job="lockservice"}', values: 1x40 }
       - { series: 'lockservice_leases_ended_total{job="lockservice", namespace="production", reason="expired"}', values: 0+1x40 }
-      - { series: 'lockservice_fences_rejected_total{job="lockservice", namespace="production"}', values: 0+1x40 }
       - { series: 'lockservice_queues_ready{job="lockservice", namespace="production"}', values: 5x40 }
       - { series: 'lockservice_queues_dead{job="lockservice", namespace="production"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="lockservice", namespace="production"}', values: 9x40 }
@@ -152,7 +150,6 @@ tests:
         eval_time: 40m
         exp_samples:
           - { labels: '{alertname="LeasesExpire", namespace="production"}', value: 1 }
-          - { labels: '{alertname="StaleTokens", namespace="production"}', value: 1 }
           - { labels: '{alertname="MessagesNotTaken", namespace="production"}', value: 1 }
           - { labels: '{alertname="DeadLetters", namespace="production"}', value: 1 }
           - { labels: '{alertname="StoreFillsUp", namespace="production"}', value: 1 }

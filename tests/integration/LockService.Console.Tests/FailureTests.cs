@@ -72,9 +72,9 @@ public sealed class FailureTests(ConsoleFixture fixture)
     public async Task List_of_a_preview_that_was_disabled_after_the_page_loaded_explains_the_404()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
-        await window.Page.RouteAsync("**/v1/fences*", route => route.FulfillAsync(new() { Status = 404 }));
+        await window.Page.RouteAsync("**/v1/rate-limits*", route => route.FulfillAsync(new() { Status = 404 }));
 
-        await window.GoAsync("fences");
+        await window.GoAsync("rate-limits");
 
         await window.SeeAsync("preview");
         await window.SeeAsync("The feature may be disabled.");

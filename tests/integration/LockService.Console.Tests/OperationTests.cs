@@ -119,7 +119,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await Eventually.TrueAsync("it is resumed", async () => !(bool)(await fixture.Ada.GetAsync("queues/parcels"))!["paused"]!);
         Assert.Equal(
-            """{"maxLength":100000,"maxDeliveries":3,"backoffMs":0,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
+            """{"maxLength":100000,"maxDeliveries":3,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
             (await fixture.Ada.GetAsync("queues/parcels"))!["settings"]!.ToJsonString()
         );
     }
@@ -205,32 +205,6 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Opening_a_barrier_releases_the_waiting_participants()
-    {
-        Task<JsonNode?> waiting = fixture.Ada.PostAsync(
-            "barriers/import/arrive",
-            new
-            {
-                participant = "shard-1",
-                parties = 3,
-                waitMs = 600_000,
-            }
-        );
-        await using ConsoleWindow window = await fixture.OpenAsync("barriers/import", fixture.Ada);
-        await window.SeeAsync("2 participants missing");
-
-        await window.PressAsync("Open…");
-        await ConsoleWindow.See(window.Dialog.GetByText("1 participant continues without the missing 2"));
-        await window.ConfirmAsync("Open barrier", ("Reason", "the other shards are empty"));
-
-        Assert.Equal(
-            1,
-            (int)(await Eventually.CompletesAsync("the participant continues", waiting, TimeSpan.FromSeconds(90)))!["parties"]!
-        );
-        await fixture.AuditedAsync("the other shards are empty");
-    }
-
-    [Fact]
     public async Task Names_with_slashes_are_browsed_like_folders()
     {
         await fixture.Ada.PostAsync("counters/folder%2Ftotal/increment", new { by = 3 });
@@ -245,34 +219,6 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await window.SeeAsync("folder/north/shop");
         await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1, new() { Timeout = 90_000 });
-    }
-
-    [Fact]
-    public async Task Schedule_is_created_paused_resumed_and_removed()
-    {
-        await using ConsoleWindow window = await fixture.OpenAsync("schedules", fixture.Ada);
-
-        await window.PressAsync("New schedule…");
-        await window.ConfirmAsync(
-            "Create",
-            ("Name", "nightly"),
-            ("Queue", "reports"),
-            ("Message", """{"report":"sales"}"""),
-            ("Time zone", "Europe/Berlin"),
-            ("Reason", "new report")
-        );
-
-        await window.SeeAsync("30 2 * * *, Europe/Berlin");
-        Assert.Equal("reports", (string)(await fixture.Ada.GetAsync("schedules/nightly"))!["queue"]!);
-        await window.PressAsync("Pause…");
-        await window.ConfirmAsync("Pause schedule", ("Reason", "maintenance"));
-        await window.SeeAsync("paused");
-        await window.PressAsync("Resume…");
-        await window.ConfirmAsync("Resume schedule", ("Reason", "maintenance is over"));
-        await window.SeeAsync("on time");
-        await window.PressAsync("Delete…");
-        await window.ConfirmAsync("Delete schedule", ("Reason", "no longer needed"));
-        await window.SeeAsync("The schedule “nightly” does not exist.");
     }
 
     [Fact]
@@ -366,6 +312,24 @@ public sealed class OperationTests(ConsoleFixture fixture)
         Assert.Equal(1_800_000_000_000_000_003, (long)(await fixture.Ada.GetAsync("counters/snowflake"))!["value"]!);
     }
 
+    [Fact]
+    public async Task Counter_keeps_its_ttl_when_it_is_set_unless_the_field_is_cleared()
+    {
+        await fixture.Ada.PostAsync("counters/logins/increment", new { by = 7, ttlMs = 90_000_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("counters/logins", fixture.Ada);
+        await window.SeeAsync("Expires in");
+
+        await window.PressAsync("Set…");
+        await window.ConfirmAsync("Set", ("Value", "7001"), ("Reason", "a correction"));
+        await window.SeeAsync("7,001");
+        Assert.InRange((long)(await fixture.Ada.GetAsync("counters/logins"))!["expiresInMs"]!, 86_400_000, 90_000_000);
+
+        await window.PressAsync("Set…");
+        await window.ConfirmAsync("Set", ("Value", "7002"), ("Expires in", ""), ("Reason", "keep it"));
+        await window.SeeAsync("7,002");
+        Assert.Null((await fixture.Ada.GetAsync("counters/logins"))!["expiresInMs"]);
+    }
+
     private Task<JsonNode?> WaitAsync(string owner) =>
         fixture.Ada.PostAsync(
             "locks/many:stuck/acquire",
@@ -377,16 +341,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
             }
         );
 
-    /// <summary>Acquires many locks, 32 per request.</summary>
     private Task HoldAsync(int count) =>
-        Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(32), async (numbers, cancellationToken) => await fixture.Ada.PostAsync(
-                "multilocks/acquire",
-                new
-                {
-                    owner = $"worker-{numbers[0] / 32}",
-                    ttlMs = 3_600_000,
-                    locks = numbers.Select(number => new { name = $"many:{number:00000}" }),
-                },
-                cancellationToken
-            ));
+        Parallel.ForEachAsync(Enumerable.Range(0, count), new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, cancellationToken) =>
+            await fixture.Ada.PostAsync($"locks/many:{number:00000}/acquire", new { owner = $"worker-{number / 32}", ttlMs = 3_600_000 }, cancellationToken));
 }

@@ -5,7 +5,6 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
 {
     private const int Day = 86_400_000;
 
-    private static readonly string[] s_pool = ["gpu-0", "gpu-1", "gpu-2", "gpu-3"];
     private static readonly string[] s_discounts = ["winter-10"];
 
     private readonly CancellationTokenSource _end = new();
@@ -24,7 +23,7 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
             }
         );
         await ada.PutAsync("config/shop.theme?comment=new%20brand", new { accent = "teal" });
-        await ada.PutAsync("semaphores/gpu", new { members = s_pool });
+        await ada.PutAsync("semaphores/gpu", new { limit = 4 });
         await ada.PutAsync("semaphores/licences", new { limit = 12 });
         await ada.PutAsync("queues/emails", new { maxDeliveries = 1 });
         clock.Set(TimeSpan.FromHours(7.5));
@@ -62,7 +61,7 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
         await MessagesAsync();
         clock.Set(TimeSpan.Zero);
         await ada.PostAsync("counters/visitors/increment", new { by = 184_203 });
-        await ada.PostAsync("counters/orders.today/increment", new { by = 1_284 });
+        await ada.PostAsync("counters/orders.today/increment", new { by = 1_284, ttlMs = Day });
         await ada.PostAsync(
             "rate-limits/mail.example.com/take",
             new
@@ -72,28 +71,6 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
                 cost = 82,
             }
         );
-        await ada.PostAsync("fences/invoices.pdf/pass", new { fencingToken = 4_294_967_338 });
-        await ada.PutAsync(
-            "schedules/nightly-report",
-            new
-            {
-                queue = "reports",
-                message = new { body = new { report = "sales" } },
-                cron = "30 2 * * *",
-                timeZone = "Europe/Berlin",
-            }
-        );
-        await ada.PutAsync(
-            "schedules/heartbeat",
-            new
-            {
-                queue = "checks",
-                message = new { body = "ping" },
-                everyMs = 300_000,
-            }
-        );
-        Arrive("shard-1");
-        Arrive("shard-2");
         // The two checkout processes deadlock.
         await WaitAsync("stock:reserve", "checkout-2");
         await WaitAsync("payments:batch", "checkout-1");
@@ -160,22 +137,6 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
                 permits,
                 ttlMs = Day / 24,
             }
-        );
-
-    /// <summary>Arrives at a barrier that never opens.</summary>
-    private void Arrive(string participant) =>
-        _waiting.Add(
-            ada.PostAsync(
-                "barriers/nightly-run/arrive",
-                new
-                {
-                    participant,
-                    parties = 3,
-                    waitMs = 600_000,
-                    data = new { rows = 18_204 },
-                },
-                _end.Token
-            )
         );
 
     private async Task MessagesAsync()

@@ -44,16 +44,16 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
     {
         await OperationOf("Locks-acquireLock").WaitForAsync();
         Assert.DoesNotContain(
-            "Barrier",
+            "RateLimit",
             await _page.EvaluateAsync<string>("JSON.stringify(ui.specSelectors.specJS())"),
             StringComparison.Ordinal
         );
 
         await _page.Locator(".topbar select").SelectOptionAsync(new SelectOptionValue { Label = "Preview features" });
-        await OperationOf("Barriers-listBarriers").WaitForAsync();
+        await OperationOf("Groups-listGroups").WaitForAsync();
         await _page.ReloadAsync();
 
-        await ExecuteAsync(await OpenAsync("Barriers-listBarriers"), name: null, "200", "items");
+        await ExecuteAsync(await OpenAsync("Groups-listGroups"), name: null, "200", "items");
         Assert.Equal(0, await OperationOf("Locks-acquireLock").CountAsync());
     }
 

@@ -26,13 +26,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         ("queue", "queues/emails", "customer-"),
         ("message", "queues/emails", "customer-9@"),
         ("config", "config/shop.prices", "winter sale"),
-        ("barriers", "barriers", "shard-2"),
-        ("barrier", "barriers/nightly-run", "1 participant missing"),
-        ("fences", "fences", "invoices.pdf"),
-        ("fence", "fences/invoices.pdf", "Lower tokens"),
         ("owners", "owners?text=checkout", "payments:batch"),
-        ("schedules", "schedules", "nightly-report"),
-        ("schedule", "schedules/nightly-report", "sales"),
     ];
 
     /// <summary>Dark mode changes only the colors, so it needs only the contrast rule.</summary>

@@ -77,11 +77,6 @@ public sealed class AlertTests : IAsyncLifetime
     private async Task MisuseAsync()
     {
         await CauseAsync("LeasesExpire", () => PostAsync("locks/forgotten/acquire", new { ttlMs = 1000 }));
-        await CauseAsync("StaleTokens", async () =>
-        {
-            await PostAsync("fences/archive/pass", new { fencingToken = 2 });
-            await PostAsync("fences/archive/pass", new { fencingToken = 1 });
-        });
         await CauseAsync("WaitersRunOut", () => PostAsync("locks/wanted/acquire", new { ttlMs = 600_000, waitMs = 3000 }));
 
         await QuietAsync("MessagesNotTaken");

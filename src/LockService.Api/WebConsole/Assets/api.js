@@ -57,9 +57,6 @@ export function etagOf(headers) {
   return etag;
 }
 
-/** These paths describe the instance itself. They do not read the store, and take no `consistency`. */
-const localPaths = new Set(["status", "hot"]);
-
 /**
  * Reads JSON for display, retrying while the service is unavailable or returns 429. Resolves with null on 404. The read may be stale while
  * ZooKeeper changes its leader, because a linearizable read would cost a ZooKeeper transaction for every poll.
@@ -81,7 +78,8 @@ export async function readResponse(path, options) {
     await whenAvailable();
     options.signal?.throwIfAborted();
     try {
-      return await request("GET", path, { ...options, query: { ...options.query, consistency: localPaths.has(path) ? null : "stale" } });
+      // The status describes the instance itself. It does not read the store, and takes no `consistency`.
+      return await request("GET", path, { ...options, query: { ...options.query, consistency: path === "status" ? null : "stale" } });
     } catch (e) {
       if (isProblem(e, 404)) return null;
       if (isProblem(e, 429)) await new Promise((resolve) => setTimeout(resolve, e.retryMs || 1000));

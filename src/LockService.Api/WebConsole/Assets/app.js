@@ -1,19 +1,17 @@
 // Entry point: routing, navigation and keyboard shortcuts.
 
-import { barriers } from "./barriers.js";
 import { config } from "./config.js";
 import { byId, h, show } from "./dom.js";
 import { list } from "./list.js";
 import { locks } from "./locks.js";
 import { elections, groups } from "./members.js";
-import { counters, fences, rateLimits } from "./numbers.js";
+import { counters, rateLimits } from "./numbers.js";
 import { overview } from "./overview.js";
 import { ownersView } from "./owners.js";
 import { Page } from "./page.js";
 import { empty, heading } from "./parts.js";
 import { queues } from "./queues.js";
 import { resource } from "./resource.js";
-import { schedules } from "./schedules.js";
 import { semaphores } from "./semaphores.js";
 import { waitsView } from "./waits.js";
 
@@ -33,14 +31,7 @@ const sections = {
     { path: "waits", title: "Waits", shortcut: "w", open: waitsView },
     { path: "owners", title: "Owners", shortcut: "p", open: ownersView },
   ],
-  Preview: [
-    viewOf(groups, "g"),
-    viewOf(barriers, "b"),
-    viewOf(schedules, "h"),
-    viewOf(fences, "t"),
-    viewOf(rateLimits, "r"),
-    viewOf(config, "f"),
-  ],
+  Preview: [viewOf(groups, "g"), viewOf(rateLimits, "r"), viewOf(config, "f")],
 };
 
 const views = Object.values(sections).flat();

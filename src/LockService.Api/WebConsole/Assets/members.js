@@ -143,4 +143,4 @@ export const groups = {
  * Converts client-supplied JSON to metadata tags: one for each field of an object, or a single one for any other value.
  * @param {unknown} value
  */
-export const valueOf = (value) => (value == null ? {} : typeof value === "object" && !Array.isArray(value) ? value : { value });
+const valueOf = (value) => (value == null ? {} : typeof value === "object" && !Array.isArray(value) ? value : { value });

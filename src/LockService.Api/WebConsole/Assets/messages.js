@@ -152,7 +152,6 @@ async function open(queue, id, page, changed) {
         Priority: message.priority,
         Group: message.groupId,
         Enqueued: moment(message.enqueuedAt),
-        "Scheduled for": message.scheduledAt && moment(message.scheduledAt),
         Available: message.availableAt && moment(message.availableAt),
         ID: message.messageId,
       }),

@@ -1,15 +1,22 @@
-// Counters, fences and rate limits.
+// Counters and rate limits.
 
 import { etagOf, request, pathOf } from "./api.js";
 import { change, reason } from "./change.js";
 import { h } from "./dom.js";
 import { count, duration, moment, since } from "./format.js";
 import { chip, facts, meter, panel } from "./parts.js";
+import { leftOf } from "./times.js";
 
-/** @import { Api, Counter, Fence, Kind, Send } from "../types.js" */
+/** @import { Api, Counter, Kind, Send, Timed } from "../types.js" */
 
 /** @param {string} text */
 const toInteger = (text) => (Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text));
+
+/** @param {Timed<Counter>} counter */
+const expiryOf = (counter) => {
+  const left = leftOf({ remainingMs: counter.expiresInMs }, counter);
+  return left === null ? null : duration(left);
+};
 
 /** @type {Kind<Counter>} */
 export const counters = {
@@ -18,17 +25,25 @@ export const counters = {
   singular: "counter",
   about: "Atomic 64-bit counters.",
   none: "No counters.",
-  head: ["Value", "Modified"],
+  head: ["Value", "Modified", "Expires in"],
   orders: { "Highest value": (counter) => Number(counter.value), "Last modified": (counter) => -since(counter.modifiedAt) },
-  row: (counter) => [h("strong", null, count(counter.value)), `${duration(since(counter.modifiedAt))} ago`],
-  summary: (counter) => h("strong", null, count(counter.value)),
+  row: (counter) => [
+    h("strong", null, count(counter.value)),
+    `${duration(since(counter.modifiedAt))} ago`,
+    expiryOf(counter) ?? h("span", { class: "dim" }, "–"),
+  ],
+  summary: (counter) => [h("strong", null, count(counter.value)), expiryOf(counter) && `expires in ${expiryOf(counter)}`],
   status: () => [],
 
   show: (counter) =>
     panel(
       "State",
       h("p", { class: "figure" }, count(counter.value)),
-      facts({ Modified: `${duration(since(counter.modifiedAt))} ago, ${moment(counter.modifiedAt)}`, Version: counter.version }),
+      facts({
+        Modified: `${duration(since(counter.modifiedAt))} ago, ${moment(counter.modifiedAt)}`,
+        Version: counter.version,
+        "Expires in": expiryOf(counter),
+      }),
     ),
 
   actions: (counter, name) => [
@@ -38,9 +53,21 @@ export const counters = {
         change({
           title: `Set “${name}”`,
           text: "The value is set only if the counter has not changed in the meantime.",
-          fields: [{ name: "value", label: "Value", pattern: "-?[0-9]+", value: counter.value, required: true }, reason],
+          fields: [
+            { name: "value", label: "Value", pattern: "-?[0-9]+", value: counter.value, required: true },
+            {
+              name: "ttl",
+              label: "Expires in (seconds)",
+              type: "number",
+              min: 1,
+              max: 34_560_000,
+              value: counter.expiresInMs == null ? "" : Math.ceil(counter.expiresInMs / 1000),
+              hint: "Leave it empty for a counter that never expires.",
+            },
+            reason,
+          ],
           button: "Set",
-          run: ({ value, reason }, send) => setCounter(name, counter, value, reason, send),
+          run: (values, send) => setCounter(name, counter, values, send),
         }),
     },
     {
@@ -63,11 +90,10 @@ export const counters = {
  * Compare-and-set: fails if the counter no longer has the value that the user saw.
  * @param {string} name
  * @param {Counter} shown
- * @param {string} value
- * @param {string} reason
+ * @param {Record<string, string>} values
  * @param {Send} send
  */
-async function setCounter(name, shown, value, reason, send) {
+async function setCounter(name, shown, { value, ttl, reason }, send) {
   const { body, headers } = await request("GET", pathOf("counters", name));
   const present = /** @type {Counter} */ (body);
   if (present.value !== shown.value) {
@@ -77,52 +103,13 @@ async function setCounter(name, shown, value, reason, send) {
 
   await send("PUT", pathOf("counters", name), {
     query: { reason },
-    body: { value: toInteger(value) },
+    body: { value: toInteger(value), ttlMs: ttl ? 1000 * Number(ttl) : undefined },
     headers: { "If-Match": etagOf(headers) },
   });
 }
 
-/** @type {Kind<Fence>} */
-export const fences = {
-  path: "fences",
-  title: "Fences",
-  singular: "fence",
-  isPreview: true,
-  about: "A fence rejects fencing tokens that are lower than the highest one it has seen.",
-  none: "No fences.",
-  head: ["Highest token"],
-  orders: { "Highest token": (fence) => Number(fence.highest) },
-  row: (fence) => [h("strong", null, fence.highest)],
-  summary: (fence) => `highest token ${fence.highest}`,
-  status: () => [],
-  show: (fence) =>
-    panel(
-      "State",
-      h("p", { class: "figure" }, fence.highest),
-      h("p", { class: "about" }, "The highest fencing token seen. Lower tokens are rejected."),
-    ),
-  actions: (_, name) => [
-    {
-      text: "Delete…",
-      danger: true,
-      run: () =>
-        change({
-          title: `Delete the fence “${name}”?`,
-          text: "The fence will accept any token again. Do this only if the resource that it protects no longer exists.",
-          fields: [reason],
-          button: "Delete fence",
-          danger: true,
-          run: (query, send) => send("DELETE", pathOf("fences", name), { query }),
-        }),
-    },
-  ],
-};
-
 /** @param {Api["RateLimitReply"]} rateLimit */
-const rateOf = (rateLimit) =>
-  rateLimit.windowMs === undefined
-    ? `${count(rateLimit.limit)} per ${rateLimit.period}, ${rateLimit.timeZone}`
-    : `${count(rateLimit.limit)} per ${duration(rateLimit.windowMs)}`;
+const rateOf = (rateLimit) => `${count(rateLimit.limit)} per ${duration(rateLimit.windowMs)}`;
 
 /** @type {Kind<Api["RateLimitReply"]>} */
 export const rateLimits = {

@@ -1,23 +1,20 @@
-// The start page: totals, health, traffic, deadlocks, the longest waits and the busiest resources.
+// The start page: totals, health, traffic, deadlocks and the longest waits.
 
 import { isProblem, read } from "./api.js";
 import { h } from "./dom.js";
-import { count, counted, duration } from "./format.js";
-import { chip, empty, facts, heading, link, loading, meter, panel, tabs, truncated } from "./parts.js";
+import { count, duration } from "./format.js";
+import { chip, empty, facts, heading, loading, panel } from "./parts.js";
 import { traffic } from "./traffic.js";
 import { alarm, longest, watchWaits } from "./waits.js";
 
 /** @import { Api, ListReply } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
-const orders = { churn: "Busiest", waits: "Most wait time", holds: "Most hold time" };
-
 /** @param {Page} page */
 export function overview(page) {
   const waits = watchWaits(page);
   const rates = traffic(page);
   const totals = [total("locks", "Locks", page), total("counters", "Counters", page), total("queues", "Queues", page)];
-  const busy = hot(page);
   /** @type {Api["StatusReply"] | null | undefined} */
   let status;
   page.poll(5000, async () => {
@@ -42,7 +39,6 @@ export function overview(page) {
           waits.waits.length === 0 ? empty("No client is waiting.") : longest(waits, 8),
           h("p", { class: "about" }, h("a", { href: "#/waits" }, "Show the wait-for graph")),
         ),
-      busy(),
     ),
   ];
 }
@@ -96,62 +92,4 @@ function health(status) {
       "Session timeout": isEmbedded || !zooKeeper.sessionTimeoutMs ? null : duration(zooKeeper.sessionTimeoutMs),
     }),
   );
-}
-
-/**
- * The busiest resources. Renders nothing if the service does not provide them.
- * @param {Page} page
- */
-function hot(page) {
-  let by = "churn";
-  /** @type {Api["HotReply"] | null | undefined} */
-  let found;
-  const load = async () => {
-    if (found !== null) found = await read("hot", { by, limit: 8 }, page.signal);
-  };
-  page.poll(5000, load);
-  /** @param {Api["HotResourceReply"]} item */
-  const valueOf = (item) => ({ waits: item.waitedMs, holds: item.heldMs })[by] ?? item.grants;
-
-  return () => {
-    if (!found) return null;
-    const most = Math.max(1, ...found.items.map(valueOf));
-    return panel(
-      "Busiest resources",
-      tabs(orders, by, choose),
-      found.items.length === 0
-        ? empty("No recent activity.")
-        : h(
-            "ol",
-            { class: "lanes plain" },
-            found.items.map((item) =>
-              h(
-                "li",
-                { key: `${item.kind} ${item.name}` },
-                h("span", { class: "who" }, item.kind === "once" ? truncated(item.name) : link(item.kind, item.name)),
-                meter(most, [valueOf(item), "used"]),
-                h(
-                  "span",
-                  { class: "about" },
-                  [
-                    counted(item.grants, "grant"),
-                    item.waits > 0 && `${counted(item.waits, "wait")} (${duration(item.waitedMs)} total)`,
-                    item.rejections > 0 && counted(item.rejections, "rejection"),
-                    item.heldMs > 0 && `held ${duration(item.heldMs)} total`,
-                  ]
-                    .filter(Boolean)
-                    .join(", "),
-                ),
-              ),
-            ),
-          ),
-      h("p", { class: "about" }, `Last ${duration(found.windowMs)}.`),
-    );
-  };
-
-  /** @param {string} order */
-  function choose(order) {
-    by = order;
-    page.run(load);
-  }
 }

@@ -22,7 +22,6 @@ const maxPagesWithoutSearch = 5;
  * @property {Api["SemaphoreReply"]} semaphores
  * @property {Api["ElectionReply"]} elections
  * @property {Api["GroupReply"]} groups
- * @property {Api["WaitingBarrierReply"]} barriers
  */
 
 /**
@@ -37,7 +36,6 @@ const clientsOf = {
     ...candidates.map((candidate) => [candidate, "candidate"]),
   ],
   groups: ({ members }) => members.map((member) => [member.member, "member"]),
-  barriers: ({ arrived }) => arrived.map((participant) => [participant, "waiting"]),
 };
 
 /** @param {Page} page */

@@ -93,7 +93,7 @@ export function resource(kind, name, page) {
    * @param {EventData} data
    */
   function note(type, data) {
-    const who = data.owner ?? data.candidate ?? data.member ?? data.participant ?? data.modifiedBy ?? data.messageId ?? "";
+    const who = data.owner ?? data.candidate ?? data.member ?? data.modifiedBy ?? data.messageId ?? "";
     const same = events[0]?.type === type && events[0].who === who ? events.shift() : null;
     events.unshift({ type, who, at: new Date(), times: (same?.times ?? 0) + 1, id: same?.id ?? Symbol(type) });
     events.length = Math.min(events.length, maxEvents);

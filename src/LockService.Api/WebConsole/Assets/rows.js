@@ -10,10 +10,7 @@ const pageSize = 200;
 const maxSorted = 500;
 
 /** @param {Named} item */
-export function nameOf(item) {
-  if ("name" in item) return item.name;
-  return "key" in item ? item.key : item.resource;
-}
+export const nameOf = (item) => ("name" in item ? item.name : item.key);
 
 /** @template {Named} Item */
 export class Rows {

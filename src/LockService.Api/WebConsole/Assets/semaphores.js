@@ -1,4 +1,4 @@
-// Semaphores and pools: permits, holders and waiters.
+// Semaphores: permits, holders and waiters.
 
 import { pathOf } from "./api.js";
 import { change, reason } from "./change.js";
@@ -17,7 +17,7 @@ export const semaphores = {
   path: "semaphores",
   title: "Semaphores",
   singular: "semaphore",
-  about: "Semaphores and pools, with the number of permits in use.",
+  about: "Semaphores, with the number of permits in use.",
   none: "No semaphores.",
   head: ["Usage", "Permits in use", "Holders", "Waiters"],
   orders: {
@@ -52,7 +52,6 @@ export const semaphores = {
         Permits: count(semaphore.limit),
         "In use": count(usedOf(semaphore)),
         Free: count(semaphore.available),
-        Members: semaphore.members?.join(", "),
       }),
       semaphore.holders.length + semaphore.waiters.length === 0
         ? empty("No holders or waiters.")
@@ -60,7 +59,7 @@ export const semaphores = {
             [
               ...semaphore.holders.map((holder) =>
                 holds(semaphore, holder.owner, holder.acquiredAt, holder, {
-                  note: holder.members?.join(", ") ?? counted(holder.permits, "permit"),
+                  note: counted(holder.permits, "permit"),
                   more: `fencing token ${holder.fencingToken}`,
                   values: holder.metadata,
                 }),
@@ -78,18 +77,9 @@ export const semaphores = {
         change({
           title: `Resize “${name}”`,
           text: "Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released.",
-          fields: [
-            semaphore.members
-              ? { name: "members", label: "Members", rows: 6, value: semaphore.members.join("\n"), required: true, hint: "One per line." }
-              : { name: "limit", label: "Permits", type: "number", min: 1, value: semaphore.limit, required: true },
-            reason,
-          ],
+          fields: [{ name: "limit", label: "Permits", type: "number", min: 1, value: semaphore.limit, required: true }, reason],
           button: "Resize",
-          run: ({ members, limit, reason }, send) =>
-            send("PUT", pathOf("semaphores", name), {
-              query: { reason },
-              body: members ? { members: members.split(/\r?\n/).filter(Boolean) } : { limit: Number(limit) },
-            }),
+          run: ({ limit, reason }, send) => send("PUT", pathOf("semaphores", name), { query: { reason }, body: { limit: Number(limit) } }),
         }),
     },
     {
