@@ -342,6 +342,14 @@ public sealed class OperationTests(ConsoleFixture fixture)
         );
 
     private Task HoldAsync(int count) =>
-        Parallel.ForEachAsync(Enumerable.Range(0, count), new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, cancellationToken) =>
-            await fixture.Ada.PostAsync($"locks/many:{number:00000}/acquire", new { owner = $"worker-{number / 32}", ttlMs = 3_600_000 }, cancellationToken));
+        Parallel.ForEachAsync(
+            Enumerable.Range(0, count),
+            new ParallelOptions { MaxDegreeOfParallelism = 64 },
+            async (number, cancellationToken) =>
+                await fixture.Ada.PostAsync(
+                    $"locks/many:{number:00000}/acquire",
+                    new { owner = $"worker-{number / 32}", ttlMs = 3_600_000 },
+                    cancellationToken
+                )
+        );
 }

@@ -109,10 +109,9 @@ export const queues = {
         change({
           title: `Redrive the dead letters of “${name}”?`,
           text: `The queue has ${counted(queue.deadLettered, "dead letter")}. Each is delivered again with its delivery count reset. Fix the cause of the failures first.`,
-          fields: [number("max", "Max messages", 1, 1_000_000, Math.max(queue.deadLettered, 1), "Oldest first."), reason],
+          fields: [reason],
           button: "Redrive",
-          run: ({ max, reason }, send) =>
-            send("POST", `${pathOf("queues", name)}/redrive`, { query: { reason }, body: { max: Number(max) } }),
+          run: (query, send) => send("POST", `${pathOf("queues", name)}/redrive`, { query, body: {} }),
         }),
     },
     {
@@ -136,7 +135,7 @@ export const queues = {
               0,
               604_800_000,
               queue.settings.backoffMs,
-              "The delay after the first failed delivery. It doubles with each further failure.",
+              "The delay after the first nack. It doubles with each further delivery.",
             ),
             number("maxBackoffMs", "Max backoff (ms)", 0, 604_800_000, queue.settings.maxBackoffMs),
             {
