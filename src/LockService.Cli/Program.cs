@@ -21,13 +21,7 @@ internal static class Program
             new("Other resources", [ElectionCommand.Create(), SemaphoreCommand.Create()]),
             new(
                 "Preview (may change in a minor release)",
-                [
-                    GroupCommand.Create(),
-                    BarrierCommand.Create(),
-                    RateLimitCommand.Create(),
-                    ScheduleCommand.Create(),
-                    ConfigCommand.Create(),
-                ],
+                [GroupCommand.Create(), RateLimitCommand.Create(), ConfigCommand.Create()],
                 IsPreview: true
             ),
             new("Diagnostics", [StatusCommand.Create(), OwnerCommand.Create(), BenchCommand.Create()]),

@@ -24,7 +24,7 @@ public class Configuration
 
     /// <summary>Writes a key, optionally as a compare-and-set.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="body">The value, at most 32 MiB.</param>
+    /// <param name="body">The value, at most 512 KiB.</param>
     /// <param name="condition">
     /// The <see cref="ConfigBody.ETag"/> that the key must have; empty if it must not exist; null for no condition.
     /// </param>
@@ -129,7 +129,7 @@ public class Configuration
 
     /// <summary>Lists keys, ordered by name.</summary>
     /// <param name="prefix">Lists only names that start with this prefix.</param>
-    /// <param name="withValues">Whether to include values of up to 512 KiB.</param>
+    /// <param name="withValues">Whether to include the values.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     public virtual ResourceList<ConfigItem> ListAsync(
         string prefix = "",

@@ -233,16 +233,4 @@ public class LeadershipHandle : LeaseHandle
             throw new LeaseLostException();
         }
     }
-
-    /// <summary>
-    /// Resigns in favour of the named candidate. If that candidate is not waiting, the first one in the queue takes over. If the
-    /// leadership was already lost, this cancels <see cref="LeaseHandle.Lost"/> and does not throw. If the call is cancelled or
-    /// its outcome is unknown, the leadership counts as lost.
-    /// </summary>
-    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    public virtual async Task ResignAsync(string successor, CancellationToken cancellationToken = default)
-    {
-        var request = new ResignRequest { LeaseId = LeaseId, Successor = successor };
-        _ = await TryReleaseWithAsync(Call.Post($"{_path}/resign", request), cancellationToken).ConfigureAwait(false);
-    }
 }

@@ -34,13 +34,10 @@ public sealed class LockServiceClient : IAsyncDisposable
         Semaphores = new Semaphores(Calls, Leases, events, options.Owner);
         Elections = new Elections(Calls, Leases, events, logger, options.Owner);
         Groups = new Groups(Calls, Leases, events);
-        Barriers = new Barriers(Calls, events);
         Queues = new Queues(Calls, events, clock, logger, options, _disposing.Token);
-        Schedules = new Schedules(Calls);
         Counters = new Counters(Calls);
         RateLimits = new RateLimits(Calls);
         Once = new Once(Leases, options.Owner);
-        Fences = new Fences(Calls);
         Configuration = new Configuration(Calls);
         Transactions = new Transactions(Leases);
     }
@@ -48,7 +45,7 @@ public sealed class LockServiceClient : IAsyncDisposable
     /// <summary>Exclusive and shared locks.</summary>
     public Locks Locks { get; }
 
-    /// <summary>Semaphores and resource pools.</summary>
+    /// <summary>Counting semaphores.</summary>
     public Semaphores Semaphores { get; }
 
     /// <summary>Leader election.</summary>
@@ -57,14 +54,8 @@ public sealed class LockServiceClient : IAsyncDisposable
     /// <summary>Group membership and partition assignment. Preview: the API may change in a minor release.</summary>
     public Groups Groups { get; }
 
-    /// <summary>Barriers, at which participants wait for each other. Preview: the API may change in a minor release.</summary>
-    public Barriers Barriers { get; }
-
     /// <summary>Message queues with at-least-once delivery.</summary>
     public Queues Queues { get; }
-
-    /// <summary>Schedules that enqueue recurring messages. Preview: the API may change in a minor release.</summary>
-    public Schedules Schedules { get; }
 
     /// <summary>Atomic 64-bit counters.</summary>
     public Counters Counters { get; }
@@ -74,9 +65,6 @@ public sealed class LockServiceClient : IAsyncDisposable
 
     /// <summary>Cached values that only one client computes. Preview: the API may change in a minor release.</summary>
     public Once Once { get; }
-
-    /// <summary>Fences, which reject stale fencing tokens. Preview: the API may change in a minor release.</summary>
-    public Fences Fences { get; }
 
     /// <summary>Versioned configuration values. Preview: the API may change in a minor release.</summary>
     public Configuration Configuration { get; }

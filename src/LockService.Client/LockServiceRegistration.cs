@@ -35,13 +35,10 @@ public static class LockServiceRegistration
         AddPart(services, client => client.Semaphores);
         AddPart(services, client => client.Elections);
         AddPart(services, client => client.Groups);
-        AddPart(services, client => client.Barriers);
         AddPart(services, client => client.Queues);
-        AddPart(services, client => client.Schedules);
         AddPart(services, client => client.Counters);
         AddPart(services, client => client.RateLimits);
         AddPart(services, client => client.Once);
-        AddPart(services, client => client.Fences);
         AddPart(services, client => client.Configuration);
         AddPart(services, client => client.Transactions);
         AddPart(services, client => new DistributedLockProvider(client));

@@ -73,43 +73,6 @@ public class Locks
         CancellationToken cancellationToken = default
     ) => WithLockAsync(name, Callbacks.WithResult(work), options, cancellationToken);
 
-    /// <summary>Acquires several locks atomically under one lease. The order of the names cannot cause a deadlock.</summary>
-    /// <param name="names">1 to 32 distinct lock names.</param>
-    /// <param name="options">As for one lock, except that <c>MaxHold</c> and <c>MinHold</c> are ignored.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <returns>Null if any of the locks was still held when the wait ended.</returns>
-    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    public virtual async Task<LockHandle?> TryAcquireAllAsync(
-        IReadOnlyList<string> names,
-        LockOptions? options = null,
-        CancellationToken cancellationToken = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(names);
-        options ??= new LockOptions();
-        MultiAcquireRequest Request(long waitMs) =>
-            new()
-            {
-                Locks = [.. names.Select(name => new LockToAcquire { Name = name, Mode = options.Mode })],
-                WaitMs = waitMs,
-                TtlMs = (long)options.Ttl.TotalMilliseconds,
-                LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
-                Owner = _owner,
-                Metadata = options.Metadata,
-            };
-        Granted<MultiLeaseReply>? granted = await _leases
-            .AcquireAsync<MultiAcquireRequest, MultiLeaseReply>(
-                "/v1/multilocks/acquire",
-                Request,
-                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                LockErrorCodes.Held,
-                options,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, names);
-    }
-
     /// <summary>Reads a lock's holders and waiters.</summary>
     public virtual Task<LockReply> GetAsync(string name, CancellationToken cancellationToken = default) =>
         _calls.ReadAsync<LockReply>(ResourcePath.Of("locks", name), cancellationToken);
@@ -181,7 +144,7 @@ public class Locks
                 options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null
             )
             .ConfigureAwait(false);
-        return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, [name]);
+        return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, name);
     }
 }
 
@@ -207,36 +170,29 @@ public sealed record LockOptions : LeaseOptions
     public TimeSpan MinHold { get; init; }
 }
 
-/// <summary>One or more held locks. Disposing the handle releases them.</summary>
+/// <summary>A held lock. Disposing the handle releases it.</summary>
 public class LockHandle : LeaseHandle
 {
-    internal LockHandle(LeaseService leases, Lease lease, long token, TimeSpan ttl, IReadOnlyList<string> names)
-        : base(leases, lease, token, ttl) => Names = names;
+    internal LockHandle(LeaseService leases, Lease lease, long token, TimeSpan ttl, string name)
+        : base(leases, lease, token, ttl) => Name = name;
 
     /// <summary>Creates a handle for unit tests, without a service.</summary>
     /// <param name="name">The lock's name.</param>
     /// <param name="fencingToken">The fencing token.</param>
     /// <param name="lost">Cancel this token to simulate the loss of the lock.</param>
     public LockHandle(string name, long fencingToken, CancellationToken lost = default)
-        : base(fencingToken, lost) => Names = [name];
+        : base(fencingToken, lost) => Name = name;
 
-    /// <summary>The names of the held locks.</summary>
-    public IReadOnlyList<string> Names { get; }
+    /// <summary>The lock's name.</summary>
+    public string Name { get; }
 
     /// <summary>
     /// Releases the lock and ends its <see cref="LockOptions.MinHold"/>, so that another client can acquire it immediately. If the service
     /// is unavailable, the lease expires, which has the same effect.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The handle holds several locks.</exception>
     public virtual Task ReopenAsync()
     {
-        string name = OnlyName;
         Forget();
-        return Leases.ReopenAsync(name, Lease);
+        return Leases.ReopenAsync(Name, Lease);
     }
-
-    private string OnlyName =>
-        Names is [var name]
-            ? name
-            : throw new InvalidOperationException("This operation is not supported on a handle that holds several locks.");
 }

@@ -18,9 +18,6 @@ public sealed record QueueMessage<T>(string MessageId, T Body)
     /// <summary>When the message was enqueued, by the service's wall clock.</summary>
     public DateTimeOffset EnqueuedAt { get; init; }
 
-    /// <summary>The time of the schedule run that enqueued the message; null if a client enqueued it.</summary>
-    public DateTimeOffset? ScheduledAt { get; init; }
-
     /// <summary>The secret that identifies this delivery, for use in a transaction. It is left out of JSON and <see cref="ToString"/>.</summary>
     [JsonIgnore]
     public string LeaseId { get; init; } = "";
@@ -34,7 +31,6 @@ public sealed record QueueMessage<T>(string MessageId, T Body)
             DeliveryCount = message.DeliveryCount,
             Priority = message.Priority,
             EnqueuedAt = message.EnqueuedAt,
-            ScheduledAt = message.ScheduledAt,
             LeaseId = message.LeaseId,
         };
 }

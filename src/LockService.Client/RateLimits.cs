@@ -41,23 +41,6 @@ public class RateLimits
         ).Read<TakeRateLimitReply>();
     }
 
-    /// <summary>Takes tokens from several rate limits atomically: from all of them or none.</summary>
-    /// <returns>One result per limit, in the order of the request.</returns>
-    /// <exception cref="LockServiceException">
-    /// One of the limits is exhausted (<see cref="RateLimitedProblem"/>), or the request failed.
-    /// </exception>
-    public virtual async Task<IReadOnlyList<TakeRateLimitReply>> TakeAllAsync(
-        IReadOnlyList<RateLimitToTake> limits,
-        CancellationToken cancellationToken = default
-    ) =>
-        (
-            await _calls
-                .SendAsync(Call.Post($"/v1/{Kind}/take", new TakeRateLimitsRequest { Limits = limits }), cancellationToken)
-                .ConfigureAwait(false)
-        )
-            .Read<TakeRateLimitsReply>()
-            .Limits;
-
     /// <summary>Refunds unused tokens. Call it within the window in which they were taken, or it refunds other clients' tokens.</summary>
     public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellationToken = default) =>
         (

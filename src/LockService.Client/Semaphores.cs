@@ -4,7 +4,7 @@ using LockService.Contracts.Semaphores;
 
 namespace LockService.Client;
 
-/// <summary>Counting semaphores, and pools whose permits are named members.</summary>
+/// <summary>Counting semaphores.</summary>
 public class Semaphores
 {
     private readonly ServiceCaller _calls = null!;
@@ -44,7 +44,7 @@ public class Semaphores
         CancellationToken cancellationToken = default
     ) => AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellationToken);
 
-    /// <summary>Sets a semaphore's limit or a pool's members. Current holders keep their permits.</summary>
+    /// <summary>Sets a semaphore's limit. Current holders keep their permits.</summary>
     public virtual async Task<SemaphoreReply> SetAsync(
         string name,
         SetSemaphoreRequest settings,
@@ -144,19 +144,15 @@ public sealed record PermitOptions : LeaseOptions
 public class PermitHandle : LeaseHandle
 {
     internal PermitHandle(LeaseService leases, Granted<PermitLeaseReply> granted, TimeSpan ttl)
-        : base(leases, granted.Lease, granted.Reply.FencingToken, ttl) =>
-        (Permits, Members) = (granted.Reply.Permits, granted.Reply.Members ?? []);
+        : base(leases, granted.Lease, granted.Reply.FencingToken, ttl) => Permits = granted.Reply.Permits;
 
     /// <summary>Creates a handle for unit tests, without a service.</summary>
     /// <param name="permits">The number of permits.</param>
     /// <param name="fencingToken">The fencing token.</param>
     /// <param name="lost">Cancel this token to simulate the loss of the permits.</param>
     public PermitHandle(int permits, long fencingToken, CancellationToken lost = default)
-        : base(fencingToken, lost) => (Permits, Members) = (permits, []);
+        : base(fencingToken, lost) => Permits = permits;
 
     /// <summary>The number of held permits.</summary>
     public int Permits { get; }
-
-    /// <summary>The pool members assigned to this holder; empty for a plain semaphore.</summary>
-    public IReadOnlyList<string> Members { get; }
 }

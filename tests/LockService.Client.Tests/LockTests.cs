@@ -228,7 +228,7 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
         await using LockServiceClient client = service.NewClient(streams);
         await using LockHandle kept = (await client.Locks.TryAcquireAsync("taken:kept", day))!;
         await using LockHandle one = (await client.Locks.TryAcquireAsync("taken:one", day))!;
-        await using LockHandle several = (await client.Locks.TryAcquireAllAsync(["taken:2", "taken:3"], day))!;
+        await using LockHandle two = (await client.Locks.TryAcquireAsync("taken:two", day))!;
         await using PermitHandle permit = (
             await client.Semaphores.TryAcquireAsync("taken:permits", new PermitOptions { Limit = 1, Ttl = day.Ttl })
         )!;
@@ -236,24 +236,11 @@ public sealed class LockTests(ServiceFixture service) : IClassFixture<ServiceFix
         await client.Locks.ForceReleaseAsync("taken:one");
         await Eventually.TrueAsync("the holder of one lock knows", () => one.Lost.IsCancellationRequested);
         service.Link.Cut();
-        await client.Locks.ForceReleaseAsync("taken:3");
-        await Eventually.TrueAsync("the holder of several locks knows, although the stream was cut", () =>
-            several.Lost.IsCancellationRequested
-        );
+        await client.Locks.ForceReleaseAsync("taken:two");
+        await Eventually.TrueAsync("the holder of another lock knows, although the stream was cut", () => two.Lost.IsCancellationRequested);
 
         Assert.True(kept.IsHeld && permit.IsHeld);
         Assert.InRange(streams.Count, 1, 3);
-    }
-
-    [Fact]
-    public async Task Several_locks_are_held_together()
-    {
-        await using LockServiceClient client = service.NewClient();
-        await using LockHandle? held = await client.Locks.TryAcquireAllAsync(["a:1", "a:2"]);
-
-        Assert.Equal(["a:1", "a:2"], held!.Names);
-        Assert.Null(await client.Locks.TryAcquireAllAsync(["a:2", "a:3"]));
-        Assert.NotNull(await client.Locks.TryAcquireAsync("a:3"));
     }
 
     [Fact]

@@ -5,9 +5,7 @@ using LockService.Contracts.Counters;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.RateLimits;
-using LockService.Contracts.Preview.Schedules;
 using LockService.Contracts.Queues;
-using LockService.Contracts.Semaphores;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Xunit;
@@ -35,17 +33,7 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
     }
 
     [Fact]
-    public async Task Pool_handle_lists_its_members()
-    {
-        await _client.Semaphores.SetAsync("pool", new SetSemaphoreRequest { Members = ["gpu-0", "gpu-1"] });
-
-        await using PermitHandle? held = await _client.Semaphores.TryAcquireAsync("pool", new PermitOptions { Permits = 2 });
-
-        Assert.Equal(["gpu-0", "gpu-1"], held!.Members.Order());
-    }
-
-    [Fact]
-    public async Task A_leader_proclaims_and_names_its_successor()
+    public async Task A_leader_proclaims_and_resigns()
     {
         await using LeadershipHandle? lead = await _client.Elections.TryCampaignAsync("chief", new CampaignOptions { Candidate = "a" });
         Task<LeadershipHandle?> second = _client.Elections.TryCampaignAsync(
@@ -56,34 +44,12 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
 
         await lead!.ProclaimAsync(new JsonText("{\"port\":7001}"u8.ToArray()));
         ElectionReply seen = await _client.Elections.GetAsync("chief");
-        await lead.ResignAsync("b");
+        await lead.DisposeAsync();
 
         await using LeadershipHandle? next = await Eventually.CompletesAsync("b leads", second);
         Assert.Equal("{\"port\":7001}", seen.Leader!.Value.ToString());
         Assert.True(next!.Term > lead.Term);
         Assert.False(lead.IsHeld);
-    }
-
-    [Fact]
-    public async Task A_schedule_is_set_seen_and_removed()
-    {
-        var request = new SetScheduleRequest
-        {
-            Queue = "reports",
-            Message = new NewMessage { Body = new JsonText("1"u8.ToArray()) },
-            Cron = "30 2 * * *",
-            TimeZone = "Europe/Berlin",
-        };
-
-        ScheduleReply set = await _client.Schedules.SetAsync("nightly", request);
-
-        Assert.Equal(set.NextAt, (await _client.Schedules.GetAsync("nightly"))!.NextAt);
-        Assert.Equal("nightly", (await _client.Schedules.ListAsync("night").SingleAsync()).Name);
-        Assert.Equal("paused", (await _client.Schedules.PauseAsync("nightly")).State);
-        Assert.Equal("active", (await _client.Schedules.ResumeAsync("nightly")).State);
-        Assert.True(await _client.Schedules.RemoveAsync("nightly"));
-        Assert.False(await _client.Schedules.RemoveAsync("nightly"));
-        Assert.Null(await _client.Schedules.GetAsync("nightly"));
     }
 
     [Fact]
@@ -281,9 +247,9 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
     }
 
     [Fact]
-    public async Task Value_of_five_megabytes_round_trips()
+    public async Task Value_of_half_a_megabyte_round_trips()
     {
-        byte[] body = Encoding.UTF8.GetBytes($$"""{"text":"{{new string('x', 5_000_000)}}","last":7}""");
+        byte[] body = Encoding.UTF8.GetBytes($$"""{"text":"{{new string('x', 500_000)}}","last":7}""");
 
         Assert.Equal(body.Length, (await _client.Configuration.TryPutAsync("large", body))!.Size);
 
@@ -292,7 +258,7 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
             .AddLockService("large", new LockServiceOptions { Url = service.Address })
             .Build();
         using var end = (IDisposable)read;
-        Assert.Equal(("7", 5_000_000), (read["last"], read["text"]!.Length));
+        Assert.Equal(("7", 500_000), (read["last"], read["text"]!.Length));
     }
 
     [Fact]

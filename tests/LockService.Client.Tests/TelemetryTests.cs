@@ -24,9 +24,10 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
 
         await using (LockServiceClient client = host.CreateClient())
         {
-            await using (await client.Locks.TryAcquireAllAsync(["a", "b"]))
+            var one = new PermitOptions { Limit = 1 };
+            await using (await client.Semaphores.AcquireAsync("s", one))
             {
-                Assert.Null(await client.Locks.TryAcquireAllAsync(["a", "b"]));
+                Assert.Null(await client.Semaphores.TryAcquireAsync("s", one));
             }
 
             await using LeadershipHandle leadership = await client.Elections.CampaignAsync("e");
@@ -35,8 +36,8 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
             await Eventually.TrueAsync("the loss is counted", () => TagsOf(losses).Any());
         }
 
-        Assert.Equal(["multilocks granted", "multilocks timeout", "elections granted"], TagsOf(waits));
-        Assert.Equal(["multilocks released", "elections lost"], TagsOf(holds));
+        Assert.Equal(["semaphores granted", "semaphores timeout", "elections granted"], TagsOf(waits));
+        Assert.Equal(["semaphores released", "elections lost"], TagsOf(holds));
         Assert.Equal(["elections"], TagsOf(losses));
         string guide = await File.ReadAllTextAsync(Repository.File("docs/guides/dotnet-client.md"));
         FieldInfo[] fields = typeof(ClientTelemetry).GetFields(BindingFlags.Static | BindingFlags.NonPublic);
@@ -50,7 +51,7 @@ public sealed class TelemetryTests(TestHost.LockServiceTestHost host) : IClassFi
             collector
                 .GetMeasurementSnapshot()
                 .Select(measurement => measurement.Tags.Values)
-                .Where(tags => tags.First() is "multilocks" or "elections")
+                .Where(tags => tags.First() is "semaphores" or "elections")
                 .Select(tags => string.Join(' ', tags));
     }
 

@@ -18,13 +18,11 @@ internal static class LeasedJob
     /// <param name="name">The resource's name.</param>
     /// <param name="acquire">Acquires the resource, or returns null if the wait ends first.</param>
     /// <param name="holders">Reads the names of the current holders.</param>
-    /// <param name="variable">Returns an additional environment variable for the command.</param>
     internal static async Task<int> RunAsync<THandle>(
         CommandContext context,
         string name,
         Func<CancellationToken, Task<THandle?>> acquire,
-        Func<CancellationToken, Task<IEnumerable<string>>> holders,
-        Func<THandle, (string, string)>? variable = null
+        Func<CancellationToken, Task<IEnumerable<string>>> holders
     )
         where THandle : LeaseHandle
     {
@@ -48,7 +46,7 @@ internal static class LeasedJob
                 return ExitCodes.TryAgain;
             }
 
-            return await RunAsync(context, name, held, signals, variable?.Invoke(held));
+            return await RunAsync(context, name, held, signals);
         }
         catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
         {
@@ -57,24 +55,13 @@ internal static class LeasedJob
     }
 
     /// <summary>Runs the command under a lease that is already held, and forwards signals to it.</summary>
-    internal static async Task<int> RunAsync(
-        CommandContext context,
-        string name,
-        LeaseHandle held,
-        Signals signals,
-        (string Name, string Value)? variable = null
-    )
+    internal static async Task<int> RunAsync(CommandContext context, string name, LeaseHandle held, Signals signals)
     {
         var environment = new Dictionary<string, string>
         {
             ["LOCKSERVICE_NAME"] = name,
             ["LOCKSERVICE_FENCING_TOKEN"] = held.FencingToken.ToString(CultureInfo.InvariantCulture),
         };
-        if (variable is { } extra)
-        {
-            environment[extra.Name] = extra.Value;
-        }
-
         var job = new Job(context.Get(CommonOptions.Job), held.Lease, context.Get(CommonOptions.Ttl).Time) { Environment = environment };
         int exitCode = await job.RunAsync(signals);
         if (exitCode == ExitCodes.Lost && !held.IsHeld)

@@ -27,7 +27,6 @@ internal static class LockCommand
             ReadCommands.Get(ResourceKind.Locks, "report"),
             ReadCommands.List(ResourceKind.Locks, "List locks that are held. Includes locks in a lock delay or minimum hold."),
             ReadCommands.Watch(ResourceKind.Locks, "report"),
-            TopCommand.Create(),
         };
 
     private static CliCommand Acquire()

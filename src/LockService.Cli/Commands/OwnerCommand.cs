@@ -5,7 +5,6 @@ using LockService.Cli.Output;
 using LockService.Client;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Locks;
-using LockService.Contracts.Preview.Barriers;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Semaphores;
 
@@ -16,7 +15,7 @@ internal static class OwnerCommand
 {
     internal static Command Create()
     {
-        var owner = new Argument<string>("owner") { Description = "An owner, candidate, member or participant name, or a part of one." };
+        var owner = new Argument<string>("owner") { Description = "An owner, candidate or member name, or a part of one." };
         var get = new CliCommand("get", "List what an owner holds, leads or waits for.", "lockctl owner get billing-7") { owner };
         get.Reads(async context =>
         {
@@ -80,14 +79,6 @@ internal static class OwnerCommand
             foreach (string member in group.Members.Select(member => member.Member))
             {
                 yield return new("groups", group.Name, member, "member");
-            }
-        }
-
-        await foreach (WaitingBarrierReply barrier in client.Barriers.ListAsync(cancellationToken: cancellationToken))
-        {
-            foreach (string participant in barrier.Arrived)
-            {
-                yield return new("barriers", barrier.Name, participant, "waiter");
             }
         }
     }

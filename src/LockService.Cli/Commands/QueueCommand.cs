@@ -221,8 +221,6 @@ internal static class QueueCommand
                 ["LOCKSERVICE_NAME"] = context.Get(s_queue),
                 ["LOCKSERVICE_MESSAGE_ID"] = message.MessageId,
                 ["LOCKSERVICE_DELIVERY"] = message.DeliveryCount.ToString(CultureInfo.InvariantCulture),
-                ["LOCKSERVICE_SCHEDULED_AT"] = message.ScheduledAt?.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
-                    ?? "",
             },
         };
         int exitCode = await job.RunAsync(signals: null);

@@ -25,8 +25,6 @@ internal static class RateLimitCommand
     {
         var limit = new Option<long>("--limit") { Description = "The number of tokens per window.", Required = true };
         Option<Duration> window = Duration.CreateOption("--window", "The length of the window.", "1m");
-        var period = new Option<string?>("--period") { Description = "A calendar period instead of a window: day or month." };
-        var zone = new Option<string?>("--time-zone") { Description = "The period's time zone, such as Europe/Berlin. Default: UTC." };
         Option<Duration> wait = Duration.CreateOption("--wait", "How long to wait for tokens, at most 10m.", "0");
         var command = new CliCommand(
             "take",
@@ -37,8 +35,6 @@ internal static class RateLimitCommand
             s_name,
             limit,
             window,
-            period,
-            zone,
             s_cost,
             wait,
         };
@@ -47,9 +43,7 @@ internal static class RateLimitCommand
             var request = new TakeRateLimitRequest
             {
                 Limit = context.Get(limit),
-                WindowMs = context.Get(period) is null ? context.Get(window).Milliseconds : null,
-                Period = context.Get(period),
-                TimeZone = context.Get(zone),
+                WindowMs = context.Get(window).Milliseconds,
                 Cost = context.Get(s_cost),
                 WaitMs = context.Get(wait).Milliseconds,
             };

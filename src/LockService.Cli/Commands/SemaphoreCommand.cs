@@ -51,8 +51,7 @@ internal static class SemaphoreCommand
                 context,
                 name,
                 stop => context.Client.Semaphores.TryAcquireAsync(name, options, stop),
-                async stop => (await context.Client.Semaphores.GetAsync(name, stop))?.Holders.Select(holder => holder.Owner) ?? [],
-                held => ("LOCKSERVICE_MEMBERS", string.Join(',', held.Members))
+                async stop => (await context.Client.Semaphores.GetAsync(name, stop))?.Holders.Select(holder => holder.Owner) ?? []
             );
         });
     }

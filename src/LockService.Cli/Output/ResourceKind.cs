@@ -7,7 +7,6 @@ using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.Configuration;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.RateLimits;
-using LockService.Contracts.Preview.Schedules;
 using LockService.Contracts.Queues;
 using LockService.Contracts.Semaphores;
 
@@ -96,45 +95,12 @@ internal sealed record ResourceKind(
                     )
         );
 
-    internal static ResourceKind Barriers { get; } =
-        new(
-            "barrier",
-            ["barrier", "arrived", "parties", "participants"],
-            (client, prefix, isOneLevel, stop) =>
-                RowsOf(client.Barriers.ListAsync(prefix, stop), isOneLevel, barrier =>
-                    Row.Of(barrier, CellsOf(barrier.Name, barrier.Parties, barrier.Arrived))
-                ),
-            async (client, name, stop) =>
-            {
-                var barrier = await client.Barriers.GetAsync(name, stop);
-                return Row.Of(barrier, CellsOf(barrier.Name, barrier.Parties, [.. barrier.Participants.Select(who => who.Participant)]));
-            },
-            (client, name, stop) =>
-                client
-                    .Barriers.WatchAsync(name, stop)
-                    .Select(update =>
-                        EventOf(
-                            update,
-                            update.Change?.Participant ?? Names(update.State?.Participants.Select(who => who.Participant)),
-                            null
-                        )
-                    )
-        );
-
     internal static ResourceKind Queues { get; } =
         new(
             "queue",
             ["queue", "ready", "delayed", "leased", "dead", "oldest"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Queues.ListAsync(prefix, stop), isOneLevel, RowOf),
             async (client, name, stop) => await client.Queues.GetAsync(name, stop) is { } queue ? RowOf(queue) : null
-        );
-
-    internal static ResourceKind Schedules { get; } =
-        new(
-            "schedule",
-            ["schedule", "queue", "recurrence", "next run", "last run"],
-            (client, prefix, isOneLevel, stop) => RowsOf(client.Schedules.ListAsync(prefix, stop), isOneLevel, RowOf),
-            async (client, name, stop) => await client.Schedules.GetAsync(name, stop) is { } schedule ? RowOf(schedule) : null
         );
 
     internal static ResourceKind Counters { get; } =
@@ -185,9 +151,6 @@ internal sealed record ResourceKind(
         ];
     }
 
-    private static string[] CellsOf(string barrier, long? parties, IReadOnlyList<string> arrived) =>
-        [barrier, Number(arrived.Count), parties is { } wanted ? Number(wanted) : "", Lines(arrived)];
-
     /// <summary>With <c>--one-level</c>, all names below one prefix become a single row.</summary>
     private static IAsyncEnumerable<Row> RowsOf<T>(ResourceList<T> list, bool isOneLevel, Func<T, Row> rowOf)
         where T : class =>
@@ -232,16 +195,6 @@ internal sealed record ResourceKind(
             Number(queue.Leased),
             Number(queue.DeadLettered),
             Time(queue.OldestAgeMs)
-        );
-
-    internal static Row RowOf(ScheduleReply schedule) =>
-        Row.Of(
-            schedule,
-            schedule.Name,
-            schedule.Queue,
-            schedule.Cron is null ? $"every {Time(schedule.EveryMs)}" : $"{schedule.Cron} {schedule.TimeZone}",
-            schedule.NextAt is { } next ? Moment(next) : schedule.State,
-            schedule.LastAt is { } last ? Moment(last) : ""
         );
 
     private static Row RowOf(CounterReply counter) => Row.Of(counter, counter.Name, Number(counter.Value), Moment(counter.ModifiedAt));

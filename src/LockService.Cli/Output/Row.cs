@@ -1,6 +1,5 @@
 using System.Text.Json;
 using LockService.Contracts;
-using Spectre.Console;
 
 namespace LockService.Cli.Output;
 
@@ -17,21 +16,6 @@ internal sealed record Row(string Json, string[] Cells)
     /// metadata keep their sender's formatting, and may contain both.
     /// </summary>
     internal static string SingleLine(string json) => PrintableText.Escape(json.Replace('\r', ' ').Replace('\n', ' ').Replace('\t', ' '));
-
-    /// <summary>Creates a table for the live view.</summary>
-    internal static Table NewTable(IEnumerable<string> columns)
-    {
-        var table = new Table { Border = TableBorder.Simple };
-        foreach (string column in columns)
-        {
-            table.AddColumn(new TableColumn(new Text(column, new Style(decoration: Decoration.Bold))));
-        }
-
-        return table;
-    }
-
-    /// <summary>Adds this row to a live table. Cells are plain text, never Spectre markup.</summary>
-    internal void AddTo(Table table) => table.AddRow(Cells.Select(cell => new Text(PrintableText.EscapeLines(cell))));
 
     /// <summary>Streams the rows as JSON lines, or collects them into a table.</summary>
     internal static async Task PrintAsync(IAsyncEnumerable<Row> rows, IEnumerable<string> columns, bool asJson)

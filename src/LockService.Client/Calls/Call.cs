@@ -24,9 +24,6 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>The idempotency key, which all attempts of this call share; null if the request is naturally idempotent.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>The value of the <c>Idempotency-Retention</c> header in seconds, or null for the server's default.</summary>
-    internal string? Retention { get; init; }
-
     /// <summary>
     /// How long the call may wait at the service, which can be longer than <see cref="MaxWait"/>. A read sends it as <c>waitMs</c>. The body of
     /// a write must not change under its idempotency key, so the <c>Prefer</c> header shortens the wait of a retry.
@@ -50,8 +47,8 @@ internal sealed record Call(HttpMethod Method, string Path)
         };
 
     /// <param name="instance">The base URL.</param>
-    /// <param name="onProgress">Called when sending begins, and after each chunk of the body.</param>
-    internal HttpRequestMessage ToRequest(Uri instance, Action onProgress)
+    /// <param name="onSending">Called when a write begins to be sent.</param>
+    internal HttpRequestMessage ToRequest(Uri instance, Action onSending)
     {
         TimeSpan wait = Durations.Min(Wait, MaxWait);
         string path =
@@ -64,7 +61,7 @@ internal sealed record Call(HttpMethod Method, string Path)
         {
             // A write always has content, even if it is empty. HttpClient silently resends a request without content when its
             // connection breaks, and then reports only the result of the last copy.
-            request.Content = new ProgressContent(Body ?? [], onProgress);
+            request.Content = new NotifyingContent(Body ?? [], onSending);
             if (Body is not null && ContentType is not null)
             {
                 request.Content.Headers.TryAddWithoutValidation("Content-Type", ContentType);
@@ -74,11 +71,6 @@ internal sealed record Call(HttpMethod Method, string Path)
         if (Key is not null)
         {
             request.Headers.Add("Idempotency-Key", Key);
-        }
-
-        if (Retention is not null)
-        {
-            request.Headers.Add("Idempotency-Retention", Retention);
         }
 
         if (Header is var (name, value))

@@ -8,11 +8,6 @@ namespace LockService.Client.Calls;
 /// <summary>Creates the HTTP handler that the client uses unless <see cref="LockServiceOptions.Handler"/> is set.</summary>
 internal static class DefaultHandler
 {
-    /// <summary>Linux's <c>TCP_NOTSENT_LOWAT</c>.</summary>
-    private const int NotSentLowWater = 25;
-
-    private const int MaxUnsentBytes = 128 * 1024;
-
     /// <summary>How long an address may take to accept a connection, if the host has further addresses.</summary>
     private static readonly TimeSpan s_addressTimeout = TimeSpan.FromSeconds(2);
 
@@ -92,29 +87,12 @@ internal static class DefaultHandler
         {
             socket.NoDelay = true;
             await socket.ConnectAsync(address, cancellationToken).ConfigureAwait(false);
-            LimitUnsentBytes(socket);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
         {
             socket.Dispose();
             throw;
-        }
-    }
-
-    /// <summary>A send buffer grows to megabytes. While it drains over a slow link, the upload would seem to make no progress.</summary>
-    private static void LimitUnsentBytes(Socket socket)
-    {
-        try
-        {
-            if (OperatingSystem.IsLinux())
-            {
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(MaxUnsentBytes));
-            }
-        }
-        catch (SocketException)
-        {
-            // Some sandboxed kernels lack the option, and only slow uploads need it.
         }
     }
 }

@@ -3,8 +3,6 @@ using LockService.Contracts;
 using LockService.Contracts.Counters;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Locks;
-using LockService.Contracts.Preview.Barriers;
-using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Semaphores;
@@ -16,13 +14,11 @@ internal static class Problems
 {
     private static readonly Dictionary<string, Type> s_kinds = new()
     {
-        [BarrierErrorCodes.Incomplete] = typeof(BarrierIncompleteProblem),
         [CounterErrorCodes.OutOfRange] = typeof(CounterOutOfRangeProblem),
         [ElectionErrorCodes.NotElected] = typeof(NotElectedProblem),
         [ErrorCodes.Forbidden] = typeof(ForbiddenProblem),
         [ErrorCodes.LimitMismatch] = typeof(LimitMismatchProblem),
         [ErrorCodes.QuotaExceeded] = typeof(QuotaExceededProblem),
-        [FenceErrorCodes.StaleToken] = typeof(StaleTokenProblem),
         [GroupErrorCodes.TooFewMembers] = typeof(TooFewMembersProblem),
         [LockErrorCodes.Held] = typeof(LockHeldProblem),
         [RateLimitErrorCodes.RateLimited] = typeof(RateLimitedProblem),

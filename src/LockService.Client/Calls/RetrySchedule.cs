@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace LockService.Client.Calls;
 
 /// <summary>The backoff and the deadline for the retries of one call.</summary>
@@ -15,11 +13,8 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
 {
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long after the deadline the last attempt may still be sent, and how long it may then take to arrive.</summary>
+    /// <summary>How long after the deadline the last attempt may still be sent.</summary>
     private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(5);
-
-    /// <summary>Every server accepts a retention in this range. Its default is at least the upper end.</summary>
-    private static readonly (int Min, int Max) s_retentionSeconds = (30, 600);
 
     private TimeSpan _backoff = TimeSpan.FromMilliseconds(50);
     private TimeSpan _waitedAtService;
@@ -39,14 +34,6 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
     private TimeSpan Elapsed => clock.GetElapsedTime(sentAt);
 
     private TimeSpan Deadline => Durations.Max(wait, retryTimeout + _waitedAtService);
-
-    /// <summary>The <c>Idempotency-Retention</c> that outlasts the last attempt of a call; null if only the server's default can.</summary>
-    /// <param name="duration">The retry timeout plus the call's wait.</param>
-    internal static string? RetentionFor(TimeSpan duration)
-    {
-        double seconds = Math.Max(s_retentionSeconds.Min, Math.Ceiling((duration + (2 * s_margin)).TotalSeconds));
-        return seconds <= s_retentionSeconds.Max ? seconds.ToString(CultureInfo.InvariantCulture) : null;
-    }
 
     /// <summary>Returns the delay before the next attempt: the service's <c>Retry-After</c>, or exponential backoff.</summary>
     /// <param name="failed">The result of the latest attempt.</param>

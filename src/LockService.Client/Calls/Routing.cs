@@ -12,7 +12,7 @@ internal static class Routing
     internal static string? ResourceOf(string path)
     {
         string[] segments = path.Split('?')[0].Split('/');
-        bool isRouted = segments is ["", "v1", not ("leases" or "multilocks"), _, ..];
+        bool isRouted = segments is ["", "v1", not "leases", _, ..];
         return isRouted ? $"{segments[2]}/{Uri.UnescapeDataString(segments[3])}" : null;
     }
 

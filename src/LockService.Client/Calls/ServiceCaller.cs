@@ -17,19 +17,9 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>How long an attempt or a stream may be silent. A healthy instance sends a response or a heartbeat within 3 s.</summary>
     internal static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(8);
 
-    /// <summary>
-    /// The upload of a larger body can take any time on a slow link, so the client cannot tell when its last retry will arrive. Such a call
-    /// asks for the server's default idempotency retention.
-    /// </summary>
-    private const int LargeBodyBytes = 256 * 1024;
-
     /// <summary>The service can make a large upload wait, which would use up the flow-control window of a shared connection.</summary>
     private const int MaxSharedBodyBytes = 16 * 1024;
 
-    /// <summary>The slowest link for which <see cref="DrainTime"/> allows.</summary>
-    private const double MinUploadBytesPerSecond = 32 * 1024;
-
-    private static readonly TimeSpan s_maxDrainTime = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_withdrawalTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_restartDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromSeconds(30);
@@ -182,7 +172,7 @@ internal sealed partial class ServiceCaller : IDisposable
     {
         Target target = _instances.Select(path);
         Call call = Call.Get(path) with { Header = string.IsNullOrEmpty(lastEventId) ? null : ("Last-Event-ID", lastEventId) };
-        using HttpRequestMessage request = call.ToRequest(target.Instance, onProgress: () => { });
+        using HttpRequestMessage request = call.ToRequest(target.Instance, onSending: () => { });
         request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("text/event-stream"));
         CallResult failed;
         try
@@ -271,16 +261,13 @@ internal sealed partial class ServiceCaller : IDisposable
     private async Task<CallResult> SendAsync(Call call, TimeSpan retryTimeout, CancellationToken cancellationToken)
     {
         var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), call.Wait, retryTimeout);
-        string? retention =
-            call.Key is null || call.Body is { Length: > LargeBodyBytes } ? null : RetrySchedule.RetentionFor(_retryTimeout + call.Wait);
         bool mayShare = call.Body is { Length: <= MaxSharedBodyBytes };
         bool mayHaveBeenApplied = false;
         int instanceFailures = 0;
         CallResult? result = null;
         for (TimeSpan wait = call.Wait; result is null || !schedule.IsOverdue; wait = schedule.RemainingWait)
         {
-            // An attempt with an unknown outcome may still be in a stalled proxy, and must find the idempotency record when it arrives.
-            Call attempt = call with { Wait = wait, Retention = mayHaveBeenApplied ? null : retention };
+            Call attempt = call with { Wait = wait };
             TimeSpan maxSilence = Durations.Min(MaxSilence, attempt.Wait + Durations.Max(schedule.Remaining, s_minSilence));
             try
             {
@@ -334,15 +321,14 @@ internal sealed partial class ServiceCaller : IDisposable
         CancellationToken cancellationToken
     )
     {
-        TimeSpan untilResponse = maxSilence + DrainTime(call.Body?.Length ?? 0);
         using var timeout = new InactivityTimeout(cancellationToken, _disposed.Token);
-        timeout.Restart(untilResponse);
+        timeout.Restart(maxSilence);
         long sentAt = _clock.GetTimestamp();
         bool hasStartedSending = false;
         CallResult result;
         try
         {
-            using HttpRequestMessage request = call.ToRequest(target.Instance, OnProgress);
+            using HttpRequestMessage request = call.ToRequest(target.Instance, OnSending);
             request.Options.Set(ConnectionPool.MayShareConnection, mayShare);
             using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
             hasStartedSending = true;
@@ -384,10 +370,10 @@ internal sealed partial class ServiceCaller : IDisposable
 
         return result;
 
-        void OnProgress()
+        void OnSending()
         {
             hasStartedSending = true;
-            timeout.Restart(untilResponse);
+            timeout.Restart(maxSilence);
         }
     }
 
@@ -405,12 +391,6 @@ internal sealed partial class ServiceCaller : IDisposable
                 or HttpRequestError.NameResolutionError
                 or HttpRequestError.SecureConnectionError
                 or HttpRequestError.ProxyTunnelError;
-
-    /// <summary>
-    /// The extra time for a request with a body. A write completes when the data is in a socket buffer, so the client sees no progress while
-    /// the last part of an upload drains from the buffers on its way, which can hold megabytes.
-    /// </summary>
-    private static TimeSpan DrainTime(int bytes) => Durations.Min(TimeSpan.FromSeconds(bytes / MinUploadBytesPerSecond), s_maxDrainTime);
 
     /// <summary>A caller whose deadline ends during an outage needs to know why the call took so long.</summary>
     private static TaskCanceledException CancelledAfter(CallResult failed, CancellationToken cancellationToken) =>

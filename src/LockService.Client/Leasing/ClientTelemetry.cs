@@ -56,7 +56,7 @@ internal static class ClientTelemetry
         }
 
         string[] segments = path.Split('/');
-        string? name = segments[2] == "multilocks" ? null : Uri.UnescapeDataString(segments[3]);
+        string name = Uri.UnescapeDataString(segments[3]);
         return s_source.StartActivity($"{operation} {segments[2]}", kind)?.SetTag(KindTag, segments[2]).SetTag(NameTag, name);
     }
 

@@ -21,9 +21,6 @@ internal sealed class ServiceConfigurationProvider(
     Action<Exception> onError
 ) : ConfigurationProvider, IDisposable
 {
-    /// <summary>List responses omit values larger than this.</summary>
-    private const int MaxListedBytes = 512 * 1024;
-
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>How long startup waits for the service if the application can start without it.</summary>
@@ -159,11 +156,7 @@ internal sealed class ServiceConfigurationProvider(
         await foreach (ConfigItem item in items.ConfigureAwait(false))
         {
             string section = item.Key[prefix.Length..].Replace('.', ':').Trim(':');
-            if (item.Size > MaxListedBytes)
-            {
-                await ReadLargeValueAsync(data, section, item.Key, cancellationToken).ConfigureAwait(false);
-            }
-            else if (item.Value is { } json)
+            if (item.Value is { } json)
             {
                 Flatten(data, section, json);
             }
@@ -174,29 +167,6 @@ internal sealed class ServiceConfigurationProvider(
         }
 
         return data;
-    }
-
-    private async Task ReadLargeValueAsync(
-        Dictionary<string, string?> data,
-        string section,
-        string key,
-        CancellationToken cancellationToken
-    )
-    {
-        CallResult result = await calls.SendAsync(Call.Get(ResourcePath.Of("config", key)), cancellationToken).ConfigureAwait(false);
-        if (!result.SucceededUnless(ErrorCodes.NotFound))
-        {
-            return;
-        }
-
-        if (result.ContentType?.Contains("json", StringComparison.OrdinalIgnoreCase) == true)
-        {
-            Flatten(data, section, new JsonText(result.Body));
-        }
-        else
-        {
-            data[section] = Encoding.UTF8.GetString(result.Body);
-        }
     }
 
     /// <summary>

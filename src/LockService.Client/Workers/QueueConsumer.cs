@@ -29,9 +29,6 @@ internal sealed partial class QueueConsumer(
     /// <summary>The duration of one long poll, short enough for the idle timeout of a typical proxy.</summary>
     private static readonly TimeSpan s_pollTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>The backoff after a message's first failure, if neither the queue nor the options set one. It doubles each time.</summary>
-    private static readonly TimeSpan s_defaultBackoff = TimeSpan.FromSeconds(1);
-
     /// <summary>How long a stopping consumer retries acks and nacks after its cancelled handlers have had their time.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromSeconds(5);
 
@@ -233,7 +230,6 @@ internal sealed partial class QueueConsumer(
         {
             LeaseIds = [message.LeaseId],
             DelayMs = (long?)delay?.TotalMilliseconds,
-            DefaultBackoffMs = delay is null ? (long)s_defaultBackoff.TotalMilliseconds : null,
             Reason = failure.Reason,
         };
         return Call.Post($"{path}/nack", request);

@@ -1,10 +1,8 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using LockService.Client;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
-using LockService.Contracts.Preview.Barriers;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Testing;
 using Xunit;
@@ -19,7 +17,7 @@ public sealed class CommandLineTests(ServiceFixture service)
     [Fact]
     public async Task Read_command_reports_its_retries_and_fails_if_the_service_is_down()
     {
-        string[] commands = ["status", "lock get report", "lock watch report", "lock top"];
+        string[] commands = ["status", "lock get report", "lock watch report"];
         var address = new Uri($"http://127.0.0.1:{FreePort.Next()}");
 
         foreach (
@@ -47,19 +45,6 @@ public sealed class CommandLineTests(ServiceFixture service)
         Assert.Contains("billing-7", output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Top_can_be_interrupted_before_there_is_anything_to_show()
-    {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        await using Lockctl top = Lockctl.Start(new Uri($"http://{silent.LocalEndpoint}"), "lock", "top");
-        using Socket request = await Eventually.CompletesAsync("lockctl connects", silent.AcceptSocketAsync());
-
-        await top.SignalAsync("INT");
-
-        Assert.Equal((0, ""), (await top.EndAsync(), await top.Errors));
-    }
-
     [Theory]
     [InlineData("0", false)]
     [InlineData("2s", true)]
@@ -73,36 +58,6 @@ public sealed class CommandLineTests(ServiceFixture service)
         Assert.Equal(75, exitCode);
         Assert.EndsWith("lockctl: could not acquire wanted: held by billing-7.", errors, StringComparison.Ordinal);
         Assert.Equal(reportsWaiting, errors.Contains("waiting for wanted: held by billing-7.", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_schedule_is_set_listed_and_removed()
-    {
-        (int set, string shown, _) = await Lockctl.RunAsync(
-            service.Address,
-            "schedule",
-            "set",
-            "hourly",
-            "reports",
-            "{\"report\":1}",
-            "--every",
-            "1h"
-        );
-        // Read commands give up after 5 s, which a busy machine can exceed.
-        await Eventually.TrueAsync("it is listed", async () =>
-            (await Lockctl.RunAsync(service.Address, "schedule", "list", "--prefix", "hourly")).Output == shown
-        );
-        Assert.Contains(
-            "paused",
-            (await Lockctl.RunAsync(service.Address, "schedule", "pause", "hourly")).Output,
-            StringComparison.Ordinal
-        );
-        Assert.Equal(shown, (await Lockctl.RunAsync(service.Address, "schedule", "resume", "hourly")).Output);
-        (int removed, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "delete", "hourly");
-        (int again, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "delete", "hourly");
-
-        Assert.Equal((0, 0, 66), (set, removed, again));
-        Assert.Contains("every 60 min", shown, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -139,29 +94,6 @@ public sealed class CommandLineTests(ServiceFixture service)
         Assert.Null((await client.Elections.GetAsync("deposed")).Leader);
         Assert.Empty((await client.Groups.GetAsync("shrinking")).Members);
         Assert.Equal(7, (await client.Semaphores.GetAsync("resized"))!.Limit);
-    }
-
-    [Fact]
-    public async Task Operators_open_a_barrier()
-    {
-        await using LockServiceClient client = service.NewClient();
-        Task<GenerationReply?> waiting = client.Barriers.TryArriveAsync(
-            "import",
-            new ArriveRequest { Participant = "shard-1", Parties = 2 }
-        );
-        await Eventually.TrueAsync("it is listed", async () =>
-            (await Lockctl.RunAsync(service.Address, "barrier", "list")).Output.Contains("shard-1", StringComparison.Ordinal)
-        );
-
-        Assert.Equal(
-            (0, "", "lockctl: released shard-1."),
-            await Lockctl.RunAsync(service.Address, "barrier", "open", "import", "--reason", "the other one is empty")
-        );
-        Assert.Equal(
-            (0, "", "lockctl: no participant was waiting at import."),
-            await Lockctl.RunAsync(service.Address, "barrier", "open", "import")
-        );
-        Assert.Equal(1, (await Eventually.CompletesAsync("the participant is released", waiting))!.Parties);
     }
 
     [Fact]

@@ -19,7 +19,6 @@ public sealed class JsonOutputTests(ServiceFixture service)
     [InlineData("queue redrive printed", "redriven")]
     [InlineData("config put printed /etc/hostname", "version")]
     [InlineData("config rollback printed 1", "version")]
-    [InlineData("barrier open printed", "participants")]
     [InlineData("rate-limit take printed --limit 5", "remaining")]
     public async Task Command_prints_a_JSON_object(string command, string field)
     {

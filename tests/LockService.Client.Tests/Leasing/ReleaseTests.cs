@@ -1,6 +1,4 @@
-using System.Net;
 using LockService.Client.Leasing;
-using LockService.Contracts;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -12,18 +10,6 @@ namespace LockService.Client.Tests.Leasing;
 public sealed class ReleaseTests
 {
     [Fact]
-    public async Task Resignation_of_a_deposed_leader_signals_the_loss()
-    {
-        using FakeService service = RespondWith(Grant(), FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost));
-        await using LockServiceClient client = service.NewClient();
-        await using LeadershipHandle leadership = await client.Elections.CampaignAsync("a");
-
-        await leadership.ResignAsync("next");
-
-        Assert.True(leadership.Lost.IsCancellationRequested);
-    }
-
-    [Fact]
     public async Task Released_lease_is_not_reported_as_lost_after_its_deadline()
     {
         using FakeService service = RespondWith(new HttpResponseMessage());
@@ -31,7 +17,7 @@ public sealed class ReleaseTests
         var clock = new FakeTimeProvider();
         var ttl = TimeSpan.FromHours(1);
         using var lease = new Lease("id", clock.GetTimestamp(), ttl, TimeSpan.Zero, clock);
-        var held = new LockHandle(client.Leases, lease, 1, ttl, ["a"]);
+        var held = new LockHandle(client.Leases, lease, 1, ttl, "a");
         await held.DisposeAsync();
 
         clock.Advance(2 * ttl);

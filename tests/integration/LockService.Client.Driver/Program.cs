@@ -95,9 +95,6 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "release":
             await held[name].DisposeAsync();
             return [];
-        case "resign":
-            await ((LeadershipHandle)held[name]).ResignAsync((string)step["successor"]!, stop);
-            return [];
         case "transact":
             var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };
             return new() { ["succeeded"] = (await client.Transactions.RunAsync(transaction, stop)).Succeeded };
@@ -158,8 +155,6 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 stop
             );
             return taken.Allowed ? new() { ["remaining"] = taken.Remaining } : Failure(RateLimitErrorCodes.RateLimited, taken.RetryAfterMs);
-        case "pass":
-            return new() { ["highest"] = (await client.Fences.PassAsync(name, (long)step["fencingToken"]!, stop)).Highest };
         default:
             return new()
             {
@@ -182,7 +177,7 @@ static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransie
     string error =
         code == ErrorCodes.Unauthenticated ? "Unauthorized"
         : isTransient && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
-        : "LockHeld NoPermits NotElected RateLimited StaleToken NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
+        : "LockHeld NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
             .Split(' ')
             .Contains(pascal)
             ? pascal
