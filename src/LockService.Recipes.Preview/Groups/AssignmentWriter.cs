@@ -53,7 +53,7 @@ internal sealed class AssignmentWriter(StoreReader store, TransactionRunner tran
             await transactions.RunAsync(
                 [transaction],
                 transaction.Decide,
-                write => write.AbandonIfCancelled(requests),
+                static _ => { },
                 CurrentBatch.FirstDeadline()
             );
         }

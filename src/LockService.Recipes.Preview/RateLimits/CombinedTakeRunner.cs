@@ -99,7 +99,6 @@ internal sealed class CombinedTakeRunner(
 
         void AddOperations(AtomicWrite write, TakeStep decided)
         {
-            write.IsAbandoned = () => withdrawal.IsCancellationRequested;
             if (decided.IsRefunded)
             {
                 waits.AddRefundNotice(write);

@@ -45,20 +45,13 @@ internal sealed class AtomicWrite(string resource, string? account)
 
     /// <summary>
     /// The value that <see cref="CommitPipelines.Session"/> had before the reads on which the write is based; null if the write may be sent
-    /// in any session. In another session, the write is not sent, and its result is <see cref="CommitResult.Withdrawn"/>.
+    /// in any session. In another session, the write is not sent, and its result is <see cref="CommitResult.SessionEnded"/>.
     /// </summary>
     /// <remarks>
     /// Anything may have happened between two sessions. For example, an operator may have restored ZooKeeper's data, so that a znode has
     /// the expected version but other content.
     /// </remarks>
     internal ZooKeeperClient? Session { get; init; }
-
-    /// <summary>
-    /// Returns whether a request in this write has been cancelled. Its client may already have retried and been rejected, and would not
-    /// expect the first attempt to take effect afterwards. So the pipeline asks right before each attempt, and returns
-    /// <see cref="CommitResult.Withdrawn"/> instead of sending the write. Runs on the pipeline's loop; must not block or throw.
-    /// </summary>
-    internal Func<bool>? IsAbandoned { get; set; }
 
     /// <summary>
     /// The znodes that the writer would have to read again after a conflict. If the resource has had a conflict recently, they are read
@@ -254,11 +247,8 @@ internal abstract record WriteOperation(string Path, int DataBytes)
 /// <param name="Zxid">The zxid of the transaction; 0 if the write was rejected.</param>
 internal sealed record CommitResult(ErrorCode Error, int FailedIndex, long Zxid)
 {
-    /// <summary>
-    /// The write was not applied, because its <see cref="AtomicWrite.Session"/> has ended or it <see cref="AtomicWrite.IsAbandoned"/>. The
-    /// writer must decide again.
-    /// </summary>
-    internal static readonly CommitResult Withdrawn = new(ErrorCode.SessionExpired, -1, 0);
+    /// <summary>The write was not applied, because its <see cref="AtomicWrite.Session"/> has ended. The writer must read again.</summary>
+    internal static readonly CommitResult SessionEnded = new(ErrorCode.SessionExpired, -1, 0);
 
     /// <summary>
     /// The write has failed, possibly on the effect of an earlier write in the same <c>multi</c>. That effect was rolled back and may never

@@ -79,15 +79,13 @@ internal sealed class Batch(List<PendingWrite> writes)
         }
     }
 
-    /// <summary>Removes the writes that are abandoned, or based on reads from another session (<see cref="AtomicWrite.Session"/>).</summary>
-    internal void WithdrawOutdated(ZooKeeperClient current)
+    /// <summary>Removes the writes that are based on reads from another session (<see cref="AtomicWrite.Session"/>).</summary>
+    internal void RejectOutdated(ZooKeeperClient current)
     {
-        foreach (PendingWrite outdated in writes.FindAll(pending => IsOutdated(pending.Write)))
+        foreach (PendingWrite outdated in writes.FindAll(pending => pending.Write.Session is { } session && session != current))
         {
-            Reject(outdated, CommitResult.Withdrawn);
+            Reject(outdated, CommitResult.SessionEnded);
         }
-
-        bool IsOutdated(AtomicWrite write) => (write.Session is { } session && session != current) || write.IsAbandoned?.Invoke() == true;
     }
 
     /// <summary>Removes the largest write from a batch of <paramref name="size"/> bytes, where ZooKeeper accepts <paramref name="limit"/>.</summary>

@@ -110,7 +110,7 @@ internal sealed partial class BatchSender(
             await limit.MeasureAsync(s_measurementWait, cancellationToken);
         }
 
-        batch.WithdrawOutdated(client);
+        batch.RejectOutdated(client);
         int expectedVersion = pipeline.Sequence.Version;
         Attempt? attempt = batch.NextAttempt(pipeline.Sequence.Path, expectedVersion, ++pipeline.Attempts);
         if (attempt is null)

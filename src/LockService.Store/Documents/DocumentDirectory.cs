@@ -30,7 +30,7 @@ namespace LockService.Store.Documents;
 /// directory's version (<see cref="DocumentDeletion"/>). Kinds with child znodes detect it by their children, and leave no tombstone
 /// (<see cref="IDocumentPolicy{T}"/>).</item>
 /// </list>
-/// <para>The class is thread-safe. The commit pipeline resolves lost replies. A cancelled change is dropped if it has not been sent, and
+/// <para>The class is thread-safe. The commit pipeline resolves lost replies. A cancelled change is dropped if it is still queued, and
 /// may be applied otherwise. There is no ordering between changes on different instances. If a ZooKeeper client that bypasses the service
 /// deletes and re-creates a document within the 10 s cache lifetime, a write based on the old state may succeed.</para>
 /// </remarks>
@@ -105,8 +105,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(
         CancellationToken cancellationToken
     )
     {
-        // A cancelled request must not write: its client may already have retried and been rejected, and would not expect the first attempt
-        // to take effect afterwards. Check here, because an idle writer sends the change before WaitAsync can withdraw it.
+        // Check here, because an idle writer submits the change before WaitAsync can cancel it.
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

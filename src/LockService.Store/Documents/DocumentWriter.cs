@@ -84,91 +84,230 @@ internal sealed class DocumentWriter<T, TOutcome>(
     {
         await DelayForReleaseAsync();
         using Turn turn = turns.Begin(path);
-        bool hasJustConflicted = false;
-        bool isConfirming = false;
+        AttemptEnd previous = AttemptEnd.Done;
         while (CurrentBatch.KeepPending(Clock))
         {
-            Deadline deadline = CurrentBatch.FirstDeadline();
+            previous = await AttemptAsync(turn, previous, CurrentBatch.FirstDeadline());
+        }
+    }
 
-            // The read that confirms a rejection needs no turn. If reads outlast a turn, each new turn would yield only cached state again,
-            // and the rejection would never be confirmed (a livelock).
-            bool isNewTurn = !isConfirming && await turn.WaitAsync(deadline);
-            isConfirming = false;
-            ZooKeeperClient session = Session;
-            DocumentNode<T>? known = TakeCached();
-            if (isNewTurn)
+    /// <summary>Reads, decides, writes, and resolves a conflict. Changes that the attempt does not complete stay in the batch.</summary>
+    private async Task<AttemptEnd> AttemptAsync(Turn turn, AttemptEnd previous, Deadline deadline)
+    {
+        // 1. Read. Changes may be cancelled or time out meanwhile.
+        Basis basis = await ReadBasisAsync(turn, previous, deadline);
+        if (!CurrentBatch.KeepPending(Clock))
+        {
+            return AttemptEnd.Done;
+        }
+
+        // 2. Decide.
+        Proposal proposal = Decide(basis);
+        if (basis.IsCached && !WritesZnode(proposal))
+        {
+            // Every change was rejected against cached state, or the changes cancel each other out. With nothing to write, no version check
+            // would catch a stale cache, so re-read the znode and decide again.
+            return AttemptEnd.Unconfirmed;
+        }
+
+        // 3. Write.
+        if (await WriteAsync(proposal, turn, deadline) is not { } conflict)
+        {
+            return AttemptEnd.Done;
+        }
+
+        // 4. Resolve the conflict.
+        await ResolveAsync(conflict, proposal, turn, deadline);
+        return AttemptEnd.Conflict;
+    }
+
+    /// <summary>Step 1: waits for a turn if one is needed, and takes the state from the cache or from ZooKeeper.</summary>
+    private async ValueTask<Basis> ReadBasisAsync(Turn turn, AttemptEnd previous, Deadline deadline)
+    {
+        // The read that confirms a rejection needs no turn. If reads outlast a turn, each new turn would yield only cached state again, and
+        // the rejection would never be confirmed (a livelock).
+        bool isNewTurn = previous != AttemptEnd.Unconfirmed && await turn.WaitAsync(deadline);
+        ZooKeeperClient session = Session;
+        DocumentNode<T>? cached = TakeCached();
+        if (isNewTurn)
+        {
+            // This read is not linearizable, so its result counts as cached state.
+            cached = await ReadAsync(Freshness.Session, deadline);
+
+            // A turn is only one write, so include the changes that arrived while this writer waited for it.
+            ExtendBatch();
+        }
+
+        // A read that follows a failed write is linearizable by itself, because that write went through a quorum after the changes had
+        // arrived.
+        Freshness freshness = previous == AttemptEnd.Conflict ? Freshness.Session : Freshness.Quorum;
+        return new Basis(cached ?? await ReadAsync(freshness, deadline), IsCached: cached is not null, session);
+    }
+
+    /// <summary>Step 2: applies the changes that fit into one write, in arrival order.</summary>
+    private Proposal Decide(Basis basis)
+    {
+        var changes = new List<DocumentChange<T>>();
+        DocumentNode<T> document = basis.Document with { Content = kind.Policy.Refresh(basis.Document.Content) };
+        foreach (DocumentChange<T> change in CurrentBatch)
+        {
+            if (change.IsIsolated && changes.Count > 0)
             {
-                // This read is not linearizable, so its result counts as cached state.
-                known = await ReadAsync(Freshness.Session, deadline);
-
-                // A turn is only one write, so include the changes that arrived while this writer waited for it.
-                ExtendBatch();
+                break;
             }
 
-            // A read that follows a failed write is linearizable by itself, because that write went through a quorum after the changes had
-            // arrived.
-            DocumentNode<T> current = known ?? await ReadAsync(hasJustConflicted ? Freshness.Session : Freshness.Quorum, deadline);
-            hasJustConflicted = false;
-            if (!CurrentBatch.KeepPending(Clock))
+            document = change.ApplyTo(document);
+            changes.Add(change);
+            if (change.EndsWrite || change.IsIsolated)
             {
-                return;
+                break;
+            }
+        }
+
+        return new Proposal(basis, changes, kind.Policy.PrepareWrite(document.Content));
+    }
+
+    /// <summary>Step 3: commits the proposal, and completes its changes.</summary>
+    /// <returns>The conflict if one of the write's operations has failed; otherwise null.</returns>
+    private async Task<Conflict?> WriteAsync(Proposal proposal, Turn turn, Deadline deadline)
+    {
+        if (BuildWrite(proposal) is not { } write)
+        {
+            Cache(proposal.Before, proposal.Basis.Session);
+            proposal.Changes.ForEach(static change => change.TrySetResult(null));
+            return null;
+        }
+
+        turn.AddEndTo(write);
+        CommitResult result;
+        try
+        {
+            result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+        }
+        catch (CoordinationException e) when (e.IsOverLimit())
+        {
+            // If the write was built on cached state, the quota may have rejected the creation of a document that in fact exists. So act on
+            // the rejection only if the state was read; otherwise the next attempt reads it and decides again.
+            if (!proposal.Basis.IsCached)
+            {
+                proposal.Changes.Reject(e);
             }
 
-            (List<DocumentChange<T>> applied, T content) = ApplyTo(current);
-            bool changed = applied.Exists(static change => change.IsEffective);
-            if (known is not null && !WritesZnode(current, content, applied))
-            {
-                // Every change was rejected against cached state, or the changes cancel each other out. With nothing to write, no version
-                // check would catch a stale cache, so re-read the znode and decide again.
-                isConfirming = true;
-                continue;
-            }
+            return null;
+        }
 
-            if (BuildWrite(current, content, applied, session) is not { } write)
-            {
-                Cache(current, session);
-                applied.ForEach(static change => change.TrySetResult(null));
-                continue;
-            }
+        if (!result.Committed)
+        {
+            // A write from an ended session was never sent. The next attempt reads the document in the new session.
+            return result == CommitResult.SessionEnded ? null : new Conflict(write, result);
+        }
 
-            turn.AddEndTo(write);
-            write.AbandonIfCancelled(applied);
-            CommitResult? written = await TryCommitAsync(write, applied, isCached: known is not null, deadline);
-            if (written is null || written == CommitResult.Withdrawn)
-            {
-                continue;
-            }
+        turn.OnCommitted();
+        OnCommitted(proposal, result);
+        return null;
+    }
 
-            if (written.Committed)
-            {
-                turn.OnCommitted();
-                if (applied.Exists(static change => change.IsEffective && !change.MayBeDelayed))
-                {
-                    _busyUntil = Deadline.After(s_maxDelay, Clock);
-                }
+    /// <summary>Step 4: replays the requests that turned out to be retries, or prepares the next attempt.</summary>
+    private async Task ResolveAsync(Conflict conflict, Proposal proposal, Turn turn, Deadline deadline)
+    {
+        if (CurrentBatch.TryReplay(conflict.Rejection))
+        {
+            return;
+        }
 
-                Cache(changed ? kind.After(current, content, written) : current, session);
-                kind.Policy.OnCommitted(path, current.Content, content, written);
-                applied.ForEach(change => change.TrySetResult(written));
-                continue;
-            }
+        if (HasLostRace(conflict))
+        {
+            turn.OnConflict(kind.Policy.IsUrgent(proposal.After));
+        }
 
-            hasJustConflicted = true;
-            if (CurrentBatch.TryReplay(written))
-            {
-                continue;
-            }
+        await RemoveCauseAsync(conflict, proposal, deadline);
+        if (conflict.Rejection.Reread is { } nodes)
+        {
+            Cache(await reader.LoadAsync(kind, path, nodes, deadline), proposal.Basis.Session);
+        }
+    }
 
-            if (HasLostRace(write, written))
-            {
-                turn.OnConflict(kind.Policy.IsUrgent(content));
-            }
+    /// <summary>Whether the changes create, rewrite or delete the document's znode, so that their write checks the state.</summary>
+    private bool WritesZnode(Proposal proposal) =>
+        proposal.IsEffective && (proposal.Before.Version is not null || kind.Policy.HasNode(proposal.After));
 
-            await RecoverAsync(write, written, current, content, deadline);
-            if (written.Reread is { } nodes)
+    /// <returns>Null if there is nothing to change.</returns>
+    private AtomicWrite? BuildWrite(Proposal proposal)
+    {
+        // Choose whose quota the document is charged to: the account of the first effective change if the write creates the document, and
+        // otherwise that of the last one.
+        DocumentChange<T>? payer = proposal.Before.Version is null
+            ? proposal.Changes.Find(static change => change.IsEffective)
+            : proposal.Changes.FindLast(static change => change.IsEffective);
+        var write = new AtomicWrite(path, payer?.Account)
+        {
+            Session = proposal.Basis.Session,
+            IsExempt = proposal.Changes.TrueForAll(static change => change.IsExempt),
+            OnLateCommit = late => kind.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, late),
+            Reread = _nodes,
+        };
+        if (WritesZnode(proposal))
+        {
+            kind.AddChangeTo(write, path, proposal.Before, proposal.After);
+        }
+
+        foreach (DocumentChange<T> change in proposal.Changes)
+        {
+            if (change.IsEffective)
             {
-                Cache(await reader.LoadAsync(kind, path, nodes, deadline), session);
+                change.AddExtraOperationsTo(write);
             }
+        }
+
+        return write.Operations.Count == 0 ? null : write;
+    }
+
+    private void OnCommitted(Proposal proposal, CommitResult written)
+    {
+        if (proposal.Changes.Exists(static change => change.IsEffective && !change.MayBeDelayed))
+        {
+            _busyUntil = Deadline.After(s_maxDelay, Clock);
+        }
+
+        Cache(kind.After(proposal.Before, proposal.After, written), proposal.Basis.Session);
+        kind.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, written);
+        proposal.Changes.ForEach(change => change.TrySetResult(written));
+    }
+
+    /// <summary>
+    /// Whether another writer has changed the document, or has deleted a child that the document lists. A turn would not help with any
+    /// other failure, such as a lease that turns out to have bound keys, and would delay the retry by two round trips.
+    /// </summary>
+    private bool HasLostRace(Conflict conflict)
+    {
+        bool isChildMissing =
+            conflict.Rejection.Error == ErrorCode.NoNode && conflict.FailedPath.StartsWith($"{path}/", StringComparison.Ordinal);
+        return conflict.Write.IsConflict(conflict.Rejection) && (conflict.FailedPath == path || isChildMissing);
+    }
+
+    /// <summary>Reads or repairs what the next attempt needs besides the document, such as a missing directory.</summary>
+    /// <exception cref="StoreUnavailableException">Another attempt would fail in the same way.</exception>
+    private async Task RemoveCauseAsync(Conflict conflict, Proposal proposal, Deadline deadline)
+    {
+        (AtomicWrite write, CommitResult rejection) = conflict;
+        reader.OnWriteFailed(path, conflict.FailedPath);
+        if (rejection.Error is not (ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty))
+        {
+            throw new StoreUnavailableException($"ZooKeeper rejected a write to {kind.Name}: {rejection.Error}.");
+        }
+
+        if (
+            conflict.FailedPath != path
+            && await kind.Policy.TryResolveConflictAsync(path, write, rejection, proposal.Before.Content, proposal.After, deadline)
+        )
+        {
+            return;
+        }
+
+        optimisticCreate?.RecordConflict(rejection.Error == ErrorCode.NodeExists);
+        if (rejection.Error == ErrorCode.NoNode && proposal.Before.Version is null)
+        {
+            await reader.EnsureDirectoryAsync(kind, deadline);
         }
     }
 
@@ -221,26 +360,6 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    /// <returns>The result; null if a quota or a size limit has rejected the write, and the remaining changes must be decided again.</returns>
-    private async Task<CommitResult?> TryCommitAsync(AtomicWrite write, List<DocumentChange<T>> applied, bool isCached, Deadline deadline)
-    {
-        try
-        {
-            return await pipelines.CommitAsync(write, deadline, CancellationToken.None);
-        }
-        catch (CoordinationException e) when (e.IsOverLimit())
-        {
-            // If the write was built on cached state, the quota may have rejected the creation of a document that in fact exists. So act on
-            // the rejection only if the state was read; otherwise the next attempt reads it and decides again.
-            if (!isCached)
-            {
-                applied.Reject(e);
-            }
-
-            return null;
-        }
-    }
-
     protected override bool IsUrgent(DocumentChange<T> change) => !change.MayBeDelayed;
 
     /// <summary>
@@ -278,107 +397,42 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    /// <returns>The changes that fit in one write, and the content after them.</returns>
-    private (List<DocumentChange<T>> Applied, T Content) ApplyTo(DocumentNode<T> document)
-    {
-        var applied = new List<DocumentChange<T>>();
-        document = document with { Content = kind.Policy.Refresh(document.Content) };
-        foreach (DocumentChange<T> change in CurrentBatch)
-        {
-            if (change.IsIsolated && applied.Count > 0)
-            {
-                break;
-            }
-
-            document = change.ApplyTo(document);
-            applied.Add(change);
-            if (change.EndsWrite || change.IsIsolated)
-            {
-                break;
-            }
-        }
-
-        return (applied, kind.Policy.PrepareWrite(document.Content));
-    }
-
-    /// <summary>Whether the changes create, rewrite or delete the document's znode, so that their write checks the state.</summary>
-    private bool WritesZnode(DocumentNode<T> current, T content, List<DocumentChange<T>> applied) =>
-        applied.Exists(static change => change.IsEffective) && (current.Version is not null || kind.Policy.HasNode(content));
-
-    /// <returns>Null if there is nothing to change.</returns>
-    private AtomicWrite? BuildWrite(DocumentNode<T> current, T content, List<DocumentChange<T>> applied, ZooKeeperClient session)
-    {
-        // Choose whose quota the document is charged to: the account of the first effective change if the write creates the document, and
-        // otherwise that of the last one.
-        DocumentChange<T>? payer = current.Version is null
-            ? applied.Find(static change => change.IsEffective)
-            : applied.FindLast(static change => change.IsEffective);
-        var write = new AtomicWrite(path, payer?.Account)
-        {
-            Session = session,
-            IsExempt = applied.TrueForAll(static change => change.IsExempt),
-            OnLateCommit = late => kind.Policy.OnCommitted(path, current.Content, content, late),
-            Reread = _nodes,
-        };
-        if (WritesZnode(current, content, applied))
-        {
-            kind.AddChangeTo(write, path, current, content);
-        }
-
-        foreach (DocumentChange<T> change in applied)
-        {
-            if (change.IsEffective)
-            {
-                change.AddExtraOperationsTo(write);
-            }
-        }
-
-        return write.Operations.Count == 0 ? null : write;
-    }
-
-    /// <summary>
-    /// Whether another writer has changed the document, or has deleted a child that the document lists. A turn would not help with any
-    /// other failure, such as a lease that turns out to have bound keys, and would delay the retry by two round trips.
-    /// </summary>
-    private bool HasLostRace(AtomicWrite write, CommitResult rejection)
-    {
-        if (!write.IsConflict(rejection))
-        {
-            return false;
-        }
-
-        string failed = write.Operations[rejection.FailedIndex].Path;
-        return failed == path || (rejection.Error == ErrorCode.NoNode && failed.StartsWith($"{path}/", StringComparison.Ordinal));
-    }
-
-    private async Task RecoverAsync(AtomicWrite write, CommitResult rejection, DocumentNode<T> current, T content, Deadline deadline)
-    {
-        reader.OnWriteFailed(path, write.Operations[rejection.FailedIndex].Path);
-        bool isElsewhere =
-            write.Operations[rejection.FailedIndex].Path != path
-            && rejection.Error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty;
-        if (isElsewhere && await kind.Policy.TryResolveConflictAsync(path, write, rejection, current.Content, content, deadline))
-        {
-            return;
-        }
-
-        optimisticCreate?.RecordConflict(rejection.Error == ErrorCode.NodeExists);
-        switch (rejection.Error)
-        {
-            case ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NotEmpty:
-            case ErrorCode.NoNode when current.Version is not null:
-                // Another writer changed, created or deleted the znode, or added a child. The next attempt reads it again.
-                return;
-            case ErrorCode.NoNode:
-                await reader.EnsureDirectoryAsync(kind, deadline);
-                return;
-            default:
-                throw new StoreUnavailableException($"ZooKeeper rejected a write to {kind.Name}: {rejection.Error}.");
-        }
-    }
-
     private async Task<DocumentNode<T>> ReadAsync(Freshness freshness, Deadline deadline) =>
         await reader.LoadAsync(kind, path, await reader.ReadNodesAsync(_nodes, freshness, deadline), deadline);
+
+    /// <summary>How an attempt ended, which determines how the next attempt reads the document.</summary>
+    private enum AttemptEnd
+    {
+        /// <summary>The attempt leaves nothing for the next one to consider.</summary>
+        Done,
+
+        /// <summary>The decision rested on cached state, and had nothing to write.</summary>
+        Unconfirmed,
+
+        /// <summary>ZooKeeper rejected the write.</summary>
+        Conflict,
+    }
+
+    /// <summary>The state on which an attempt decides.</summary>
+    /// <param name="Document">The state.</param>
+    /// <param name="IsCached">Whether the state may be stale, so that only a write's version check can confirm a decision.</param>
+    /// <param name="Session">The session from before the read.</param>
+    private readonly record struct Basis(DocumentNode<T> Document, bool IsCached, ZooKeeperClient Session);
+
+    /// <summary>The decided changes of one write, and the content after them.</summary>
+    private sealed record Proposal(Basis Basis, List<DocumentChange<T>> Changes, T After)
+    {
+        internal DocumentNode<T> Before => Basis.Document;
+
+        /// <summary>False if every change was rejected.</summary>
+        internal bool IsEffective => Changes.Exists(static change => change.IsEffective);
+    }
+
+    /// <summary>A write that ZooKeeper has rejected.</summary>
+    private sealed record Conflict(AtomicWrite Write, CommitResult Rejection)
+    {
+        internal string FailedPath => Write.Operations[Rejection.FailedIndex].Path;
+    }
 
     /// <param name="Document">The cached state.</param>
     /// <param name="Session">The only session in which the state may be used.</param>

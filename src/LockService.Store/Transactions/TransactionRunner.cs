@@ -164,7 +164,7 @@ internal sealed class TransactionRunner(
                 return (outcome, result);
             }
 
-            if (result == CommitResult.Withdrawn)
+            if (result == CommitResult.SessionEnded)
             {
                 continue;
             }

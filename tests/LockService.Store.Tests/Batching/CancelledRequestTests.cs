@@ -2,7 +2,6 @@ using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Groups;
-using LockService.Recipes.Preview.RateLimits;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -59,21 +58,6 @@ public sealed class CancelledRequestTests
         });
 
     [Fact]
-    public Task Combined_take_cancelled_before_its_write_takes_no_tokens() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start();
-            RateLimitRecipe limits = instance.RateLimits;
-            var options = new TakeOptions { Limit = 5, Window = TimeSpan.FromDays(1) };
-
-            await RunTwiceAndCancelOnceAsync(site, instance, (key, token) =>
-                limits.TakeAllAsync([("a", options), ("b", options)], key, token)
-            );
-
-            Assert.Equal(3, (await limits.GetAsync("a", default))!.Remaining);
-        });
-
-    [Fact]
     public Task Assignment_request_cancelled_before_its_write_does_not_release_partitions() =>
         Scenario.RunAsync(async site =>
         {
@@ -99,60 +83,57 @@ public sealed class CancelledRequestTests
                 );
         });
 
-    /// <summary>
-    /// While ZooKeeper stalls, a request with a cold cache waits for its read. With a warm cache, its write waits in the commit pipeline.
-    /// </summary>
+    /// <summary>The first call's write waits for ZooKeeper, so the second call is still queued at the resource when it is cancelled.</summary>
     [Theory]
-    [InlineData("increment", false)]
-    [InlineData("increment", true)]
-    [InlineData("enqueue", true)]
-    [InlineData("acquire", true)]
-    [InlineData("take", true)]
-    public Task Request_cancelled_during_a_stall_is_never_sent(string call, bool isCacheWarm) =>
+    [InlineData("increment")]
+    [InlineData("enqueue")]
+    [InlineData("acquire")]
+    public Task Request_cancelled_while_it_is_queued_is_never_sent(string call) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             Coordination instance = site.Start(network: network);
-            await instance.Counters.IncrementAsync("ahead", new IncrementOptions { Key = TestKeys.Request("a") }, default);
-            await CallAsync(isCacheWarm ? "x" : "other", key: null, default);
+            await CallAsync(default);
             network.Stall(TimeSpan.FromSeconds(1));
-            Task ahead = instance.Counters.IncrementAsync("ahead", new IncrementOptions(), default);
+            Task ahead = CallAsync(default);
             await site.PassAsync(TimeSpan.FromSeconds(0.1));
 
             using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CallAsync("x", TestKeys.Request("cancelled"), disconnect.Token));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CallAsync(disconnect.Token));
             await ahead;
             await site.PassAsync(TimeSpan.FromSeconds(1));
 
             long applied = call switch
             {
-                "increment" => (await instance.Counters.GetAsync("x", default))?.Value ?? 0,
+                "increment" => (await instance.Counters.GetAsync("x", default))!.Value,
                 "enqueue" => (await instance.Queues.GetAsync("x", default))!.Ready,
-                "take" => 5 - (await instance.RateLimits.GetAsync("x", default))!.Remaining,
                 _ => (await site.Observer.ContendersAsync("x")).Count,
             };
-            Assert.Equal(isCacheWarm ? 1 : 0, applied);
+            Assert.Equal(2, applied);
 
-            Task CallAsync(string name, KeyedRequest? key, CancellationToken token)
-            {
-                var take = new TakeOptions { Limit = 5, Window = TimeSpan.FromDays(1) };
-                return call switch
+            Task CallAsync(CancellationToken token) =>
+                call switch
                 {
-                    "increment" => instance.Counters.IncrementAsync(name, new IncrementOptions { Key = key }, token),
-                    "enqueue" => instance.Queues.EnqueueAsync(name, [new("1"u8.ToArray())], key: null, token),
-                    "take" => instance.RateLimits.TakeAllAsync([(name, take), ("second", take)], key: null, token),
-                    _ => instance.Locks.AcquireAsync(
-                        name,
-                        new AcquireOptions
-                        {
-                            Owner = "me",
-                            Mode = LockMode.Shared,
-                            Key = key,
-                        },
-                        token
-                    ),
+                    "increment" => instance.Counters.IncrementAsync("x", new IncrementOptions(), token),
+                    "enqueue" => instance.Queues.EnqueueAsync("x", [new("1"u8.ToArray())], key: null, token),
+                    _ => instance.Locks.AcquireAsync("x", new AcquireOptions { Owner = "me", Mode = LockMode.Shared }, token),
                 };
-            }
+        });
+
+    [Fact]
+    public Task Increment_cancelled_while_its_counter_is_read_is_never_sent() =>
+        Scenario.RunAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            CounterRecipe counters = site.Start(network: network).Counters;
+            await counters.IncrementAsync("other", new IncrementOptions(), default);
+            network.Stall(TimeSpan.FromSeconds(1));
+
+            using var disconnect = new CancellationTokenSource(TimeSpan.FromSeconds(0.1), site.Clock);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => counters.IncrementAsync("x", new(), disconnect.Token));
+            await site.PassAsync(TimeSpan.FromSeconds(2));
+
+            Assert.Null(await counters.GetAsync("x", default));
         });
 
     /// <summary>After the stall, some request of every batch is always about to be cancelled, or to reach its deadline.</summary>

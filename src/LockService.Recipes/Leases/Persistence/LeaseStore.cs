@@ -141,7 +141,6 @@ internal sealed class LeaseStore
 
         void Complete(AtomicWrite write)
         {
-            write.IsAbandoned = () => withdrawal.IsCancellationRequested;
             record?.AddTo(write, "true"u8);
         }
 

@@ -72,7 +72,6 @@ internal sealed class MessageLeaser(
                     AddRecords(write, taken);
                     addOrderChecks?.Invoke(write);
                     turn.AddEndTo(write);
-                    write.AbandonIfCancelled(requests);
                 },
                 onLateCommit: committed => _ = GiveBackAsync(tree, taken),
                 CancellationToken.None,
@@ -107,8 +106,7 @@ internal sealed class MessageLeaser(
         }
 
         bool isOvertaken =
-            result != CommitResult.Withdrawn
-            && sent.Operations[result.FailedIndex] is WriteOperation.Check check
+            sent.Operations[result.FailedIndex] is WriteOperation.Check check
             && (check.Path == tree.PriorityVersion || check.Path == tree.Returns);
         return isOvertaken ? LeasingResult.Overtaken : LeasingResult.Conflict;
     }

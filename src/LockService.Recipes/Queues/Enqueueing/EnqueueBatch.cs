@@ -88,7 +88,6 @@ internal sealed class EnqueueBatch(
     /// <summary>Adds the tail update, the messages, their deduplication keys and the idempotency records to a write.</summary>
     internal void AddTo(AtomicWrite write, QueueWriter writer)
     {
-        write.AbandonIfCancelled(_requests);
         TailRecord before = tail?.Record ?? new TailRecord();
         bool mayOvertake = tail is not null && _messages.Exists(message => message.Name.Priority > 0);
         TailRecord record = before with

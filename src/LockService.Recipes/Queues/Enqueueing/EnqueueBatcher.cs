@@ -127,7 +127,7 @@ internal sealed class EnqueueBatcher(
                 return;
             }
 
-            if (result == CommitResult.Withdrawn || CurrentBatch.TryReplay(result))
+            if (CurrentBatch.TryReplay(result))
             {
                 continue;
             }

@@ -49,7 +49,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreReader store, 
                 OnCommitted(write);
             }
 
-            if (result.Committed || result == CommitResult.Withdrawn || result.Part is not null)
+            if (result.Committed || result.Part is not null)
             {
                 return (result, write);
             }

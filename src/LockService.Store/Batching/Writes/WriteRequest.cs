@@ -15,16 +15,13 @@ internal abstract class WriteRequest(Deadline deadline, IdempotencyRecord? recor
     internal string? Account { get; } = StoreAccount.CurrentId;
 
     /// <summary>
-    /// Cancels the request only if its write has not been sent. It is for a caller that must learn the outcome of a write that was sent,
+    /// Cancels the request only while it is still queued. It is for a caller that must learn the outcome of a write that was submitted,
     /// for example to release a lease again.
     /// </summary>
     internal CancellationToken Withdrawal { get; init; }
 
     /// <summary>Whether the request gets a write of its own, because a limit has rejected a write that it shared.</summary>
     internal bool IsIsolated { get; set; }
-
-    /// <summary>Whether a write that the request shared has been withdrawn because of a cancelled request.</summary>
-    internal bool WasHeldUp { get; set; }
 
     /// <summary>How much the request adds to a write, compared with others of its kind; 0 if that is unknown.</summary>
     internal virtual int Weight => 0;

@@ -31,29 +31,6 @@ internal static class WriteRequests
         return batch.Count > 0;
     }
 
-    /// <summary>Keeps the write that the requests share from being sent once one of them has been cancelled.</summary>
-    /// <remarks>
-    /// After a stall, clients can time out faster than a write gets through the pipeline, and every write would be withdrawn (a livelock).
-    /// So a request is held up only once. A cancellation during its next write is treated as if that write had already been sent.
-    /// </remarks>
-    internal static void AbandonIfCancelled(this AtomicWrite write, IEnumerable<WriteRequest> requests)
-    {
-        WriteRequest[] included = [.. requests];
-        bool mustProceed = Array.Exists(included, static request => request.WasHeldUp) && !Array.Exists(included, IsCancelled);
-        write.IsAbandoned = () =>
-        {
-            bool isAbandoned = mustProceed ? Array.TrueForAll(included, IsCancelled) : Array.Exists(included, IsCancelled);
-            if (isAbandoned)
-            {
-                Array.ForEach(included, static request => request.WasHeldUp = true);
-            }
-
-            return isAbandoned;
-        };
-
-        static bool IsCancelled(WriteRequest request) => request.IsCompleted || request.Withdrawal.IsCancellationRequested;
-    }
-
     /// <summary>The deadline of an attempt: the earliest deadline of its requests.</summary>
     internal static Deadline FirstDeadline<T>(this List<T> batch)
         where T : WriteRequest => new(batch.Min(static request => request.Deadline.Timestamp));
