@@ -18,4 +18,7 @@ public sealed record CounterOutOfRangeProblem : Problem
     /// <summary>The counter's current value, which the request did not change.</summary>
     [Required]
     public long? Value { get; init; }
+
+    /// <summary>The time until the counter expires, in milliseconds. Omitted if it has no TTL.</summary>
+    public long? ExpiresInMs { get; init; }
 }

@@ -7,6 +7,9 @@ namespace LockService.Contracts.Counters;
 /// <summary>A request to increment a counter. All fields are optional.</summary>
 public sealed record IncrementRequest : IValidatableObject
 {
+    /// <summary>The longest TTL of a counter, in milliseconds: 400 days.</summary>
+    public const long MaxTtlMs = 34_560_000_000;
+
     /// <summary>
     /// The amount to add; it may be negative or zero. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`.
     /// </summary>
@@ -22,6 +25,13 @@ public sealed record IncrementRequest : IValidatableObject
     /// <summary>The value to start from if the counter does not exist yet.</summary>
     [DefaultValue(0L)]
     public long Initial { get; set; }
+
+    /// <summary>
+    /// The time after which the counter expires, in milliseconds. It applies only if this increment creates the counter, so later
+    /// increments do not postpone the expiry. If omitted, a new counter never expires.
+    /// </summary>
+    [Range(1, MaxTtlMs)]
+    public long? TtlMs { get; set; }
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)

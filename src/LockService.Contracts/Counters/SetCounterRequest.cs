@@ -8,4 +8,10 @@ public sealed record SetCounterRequest
     /// <summary>The new value.</summary>
     [Required]
     public long? Value { get; set; }
+
+    /// <summary>
+    /// The time after which the counter expires, in milliseconds. It replaces the previous TTL. If omitted, the counter never expires.
+    /// </summary>
+    [Range(1, IncrementRequest.MaxTtlMs)]
+    public long? TtlMs { get; set; }
 }

@@ -50,12 +50,7 @@ internal sealed class AssignmentWriter(StoreReader store, TransactionRunner tran
         var transaction = new AssignmentTransaction(store, group, requests, _cached);
         try
         {
-            await transactions.RunAsync(
-                [transaction],
-                transaction.Decide,
-                static _ => { },
-                CurrentBatch.FirstDeadline()
-            );
+            await transactions.RunAsync([transaction], transaction.Decide, static _ => { }, CurrentBatch.FirstDeadline());
         }
         catch (CoordinationException e) when (e.IsOverLimit())
         {
