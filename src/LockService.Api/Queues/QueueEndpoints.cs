@@ -265,8 +265,7 @@ internal static class QueueEndpoints
             delay,
             command.Key,
             cancellationToken,
-            command.Body.Reason,
-            TimeSpan.FromMilliseconds(command.Body.DefaultBackoffMs ?? 0)
+            command.Body.Reason
         );
         return leases.Length == 1 && lost.Count == 1
             ? new LeaseLost(lost)

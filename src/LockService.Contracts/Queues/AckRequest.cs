@@ -31,13 +31,6 @@ public sealed record NackRequest
     [Range(0, NewMessage.MaxDelayMs)]
     public long? DelayMs { get; set; }
 
-    /// <summary>
-    /// The backoff to apply if the queue's `backoffMs` is 0, in milliseconds. Like that setting, it doubles with each failed delivery, up
-    /// to the queue's `maxBackoffMs`. Ignored if `delayMs` is given.
-    /// </summary>
-    [Range(0, NewMessage.MaxDelayMs)]
-    public long? DefaultBackoffMs { get; set; }
-
     /// <summary>Why processing failed. The reason is stored in each message's delivery history, which dead letters keep.</summary>
     [Text(MaxReasonLength, Multiline = true)]
     public string? Reason { get; set; }

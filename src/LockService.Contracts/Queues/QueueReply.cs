@@ -49,7 +49,7 @@ public sealed record QueueListReply(
 /// <param name="MaxLength">The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.</param>
 /// <param name="MaxDeliveries">The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.</param>
 /// <param name="BackoffMs">
-/// The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
+/// How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
 /// </param>
 /// <param name="MaxBackoffMs">The upper limit of the redelivery delay, in milliseconds.</param>
 /// <param name="OnDeadLetter">

@@ -23,10 +23,11 @@ public sealed record SetQueueRequest : IValidatableObject
     public long MaxDeliveries { get; set; } = 16;
 
     /// <summary>
-    /// The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
+    /// How long a nack without `delayMs` delays a message after its first delivery, in milliseconds. It doubles with each further delivery.
+    /// 0 means no delay. A message whose lease has expired is not delayed.
     /// </summary>
-    [Range(0, NewMessage.MaxDelayMs), DefaultValue(0L)]
-    public long BackoffMs { get; set; }
+    [Range(0, NewMessage.MaxDelayMs), DefaultValue(1_000L)]
+    public long BackoffMs { get; set; } = 1_000;
 
     /// <summary>The upper limit of the redelivery delay, in milliseconds. Must not be less than `backoffMs`.</summary>
     [Range(0, NewMessage.MaxDelayMs), DefaultValue(300_000L)]
@@ -57,7 +58,7 @@ public sealed record SetQueueRequest : IValidatableObject
         {
             yield return ValidationErrors.For(
                 nameof(BackoffMs),
-                $"must not be greater than maxBackoffMs ({MaxBackoffMs}), but is {BackoffMs}. Set maxBackoffMs as well."
+                $"must not be greater than maxBackoffMs ({MaxBackoffMs}), but is {BackoffMs}. Set both fields."
             );
         }
     }

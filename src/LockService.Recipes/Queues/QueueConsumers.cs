@@ -91,14 +91,13 @@ internal sealed class QueueConsumers(
         IReadOnlyList<string> leaseIds,
         TimeSpan? delay,
         string? reason,
-        TimeSpan defaultBackoff,
         KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
         // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
         VersionedTail? tail = await queue.Cache.FindAsync(Deadline.After(options.StoreDeadline, clock));
-        if ((delay ?? tail?.Record.Settings.OrBackoff(defaultBackoff).Backoff) != TimeSpan.Zero)
+        if ((delay ?? tail?.Record.Settings.Backoff) != TimeSpan.Zero)
         {
             await sharedClock.KnownAsync(cancellationToken);
         }
@@ -109,7 +108,7 @@ internal sealed class QueueConsumers(
         return await EndLeasesAsync(
             queue,
             leaseIds,
-            (leased, settings) => leased.Ended(settings.OrBackoff(defaultBackoff), DeliveryEnd.Nacked, reason, delay, sharedClock.Latest),
+            (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, sharedClock.Latest),
             key,
             cancellationToken
         );

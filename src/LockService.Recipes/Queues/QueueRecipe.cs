@@ -194,7 +194,6 @@ internal sealed class QueueRecipe(
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be returned.</param>
     /// <param name="reason">The reason to store in the delivery history; null for none.</param>
-    /// <param name="defaultBackoff">Stands in for <see cref="QueueSettings.Backoff"/> if the queue has none.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> NackAsync(
@@ -203,13 +202,12 @@ internal sealed class QueueRecipe(
         TimeSpan? delay,
         KeyedRequest? key,
         CancellationToken cancellationToken,
-        string? reason = null,
-        TimeSpan defaultBackoff = default
+        string? reason = null
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
-        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, delay, reason, defaultBackoff, key, cancellationToken);
+        return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, delay, reason, key, cancellationToken);
     }
 
     /// <summary>Restarts the leases of messages.</summary>

@@ -25,11 +25,10 @@ public sealed record QueueSettings : StoredRecord
     public int MaxDeliveries { get; init; } = 16;
 
     /// <summary>
-    /// How long a message stays hidden after its first failed delivery. The time doubles with each further failure. Default 0, at most 7
-    /// days.
+    /// How long a nack without a delay hides a message after its first delivery. The time doubles with each further delivery. Default 1 s,
+    /// range 0 to 7 days.
     /// </summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public TimeSpan Backoff { get; init; }
+    public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest time that <see cref="Backoff"/> grows to. Default 5 min, at most 7 days.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(5);
@@ -52,9 +51,6 @@ public sealed record QueueSettings : StoredRecord
         BinaryPrimitives.ReadInt64BigEndian(
             SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.QueueSettings))
         ) & long.MaxValue;
-
-    /// <summary>Returns these settings with the given backoff, unless they have one of their own.</summary>
-    internal QueueSettings OrBackoff(TimeSpan backoff) => Backoff == TimeSpan.Zero ? this with { Backoff = backoff } : this;
 
     /// <summary>The backoff after the given number of failed deliveries.</summary>
     internal TimeSpan BackoffAfter(int deliveries)

@@ -39,7 +39,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     public async Task Expired_message_is_never_delivered()
     {
         // Disable dead-lettering, so that repeated deliveries before the expiry cannot remove the message.
-        (await PutAsync("""{"maxDeliveries":0}""")).Expect(200);
+        (await PutAsync("""{"maxDeliveries":0,"backoffMs":0}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1,"ttlMs":300},{"body":2,"ttlMs":600000}]}""")).Expect(201);
 
         await Eventually.TrueAsync("the first message has expired", async () =>
@@ -79,7 +79,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
         IReadOnlyList<JsonNode> leased = await DequeueAsync("""{"max":2}""");
 
-        Assert.Equal("""{"nacked":1,"lost":[]}""", (await PostAsync("nack", Leases(leased[0]))).Expect(200).Body);
+        Assert.Equal(
+            """{"nacked":1,"lost":[]}""",
+            (await PostAsync("nack", $$"""{"leaseIds":["{{leased[0]["leaseId"]}}"],"delayMs":0}""")).Expect(200).Body
+        );
         Assert.Equal(
             """{"nacked":1,"lost":["x"]}""",
             (await PostAsync("nack", $$"""{"leaseIds":["{{leased[1]["leaseId"]}}","x"],"delayMs":60000}""")).Expect(200).Body
@@ -113,7 +116,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task Message_is_dead_lettered_at_max_deliveries_until_it_is_redriven()
     {
-        (await PutAsync("""{"maxDeliveries":2}""")).Expect(200);
+        (await PutAsync("""{"maxDeliveries":2,"backoffMs":0}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2}]}""")).Expect(201);
         for (int i = 0; i < 2; i++)
         {
@@ -171,7 +174,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Equal(all, set.Json["settings"]!.ToJsonString());
         Assert.Null(set.Json["oldestAgeMs"]);
         Assert.Equal(
-            """{"maxLength":100000,"maxDeliveries":16,"backoffMs":0,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
+            """{"maxLength":100000,"maxDeliveries":16,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
             (await PutAsync("{}")).Expect(200).Json["settings"]!.ToJsonString()
         );
     }

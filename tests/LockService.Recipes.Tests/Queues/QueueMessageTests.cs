@@ -274,11 +274,7 @@ public sealed class QueueMessageTests
                 LeasedMessage message = Assert.Single(
                     await queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(1), s_never)
                 );
-                if (message.DeliveryCount != 2)
-                {
-                    // Nack every delivery except the second, which ends by lease expiry.
-                    Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
-                }
+                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
 
                 TimeSpan began = site.Now;
                 await site.PassAsync(TimeSpan.FromSeconds(seconds - 0.5));
@@ -288,30 +284,48 @@ public sealed class QueueMessageTests
         });
 
     [Theory]
-    [InlineData(0, 4)]
-    [InlineData(10, 10)]
-    public Task Default_backoff_of_a_nack_applies_only_if_the_queue_has_none(int queueSeconds, int firstSeconds) =>
+    [InlineData(null, 1)]
+    [InlineData(0, 0)]
+    public Task Nack_backs_off_from_one_second_unless_the_queue_turns_that_off(int? queueSeconds, int firstSeconds) =>
         Scenario.RunAsync(async site =>
         {
+            if (queueSeconds is { } configured)
+            {
+                var settings = new QueueSettings { Backoff = TimeSpan.FromSeconds(configured) };
+                await site.Start().Queues.SetAsync("q", settings, StateCondition.None, null, s_never);
+            }
+
             QueueRecipe queues = site.Start().Queues;
-            var settings = new QueueSettings { Backoff = TimeSpan.FromSeconds(queueSeconds) };
-            await queues.SetAsync("q", settings, StateCondition.None, null, s_never);
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never);
             LeasedMessage message = Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never));
-            foreach (int seconds in (int[])[firstSeconds, 2 * firstSeconds])
+            foreach (int seconds in (int[])[firstSeconds, 2 * firstSeconds, 4 * firstSeconds])
             {
-                await queues.NackAsync("q", [message.LeaseId], null, null, s_never, defaultBackoff: TimeSpan.FromSeconds(4));
+                Assert.Empty(await queues.NackAsync("q", [message.LeaseId], null, null, s_never));
                 TimeSpan began = site.Now;
 
                 message = Assert.Single(await queues.DequeueAsync("q", 1, s_wait, s_lease, s_never));
 
-                Assert.InRange((site.Now - began).TotalSeconds, seconds - 0.1, seconds + 1);
+                Assert.InRange((site.Now - began).TotalSeconds, seconds - 0.1, seconds + 0.5);
             }
         });
 
     [Fact]
+    public Task Message_whose_lease_expires_is_redelivered_without_a_backoff() =>
+        Scenario.RunAsync(async site =>
+        {
+            QueueRecipe queues = site.Start().Queues;
+            await queues.SetAsync("q", new QueueSettings { Backoff = TimeSpan.FromMinutes(1) }, StateCondition.None, null, s_never);
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), s_never);
+            Assert.Single(await queues.DequeueAsync("q", 1, s_wait, TimeSpan.FromSeconds(1), s_never));
+
+            LeasedMessage again = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(2), s_lease, s_never));
+
+            Assert.Equal(2, again.DeliveryCount);
+        });
+
+    [Fact]
     public void Zero_backoff_stays_zero_after_a_thousand_deliveries() =>
-        Assert.Equal(TimeSpan.Zero, new QueueSettings().BackoffAfter(1_100));
+        Assert.Equal(TimeSpan.Zero, new QueueSettings { Backoff = TimeSpan.Zero }.BackoffAfter(1_100));
 
     [Fact]
     public Task Nack_uses_the_settings_written_by_another_instance() =>

@@ -37,13 +37,8 @@ internal sealed class DeliveryWriter(
             return;
         }
 
-        QueueSettings settings = tail.Record.Settings;
-        if (settings.Backoff > TimeSpan.Zero)
-        {
-            await sharedClock.KnownAsync(cancellationToken);
-        }
-
-        DeliveryRecord ended = leased.Record.Ended(settings, DeliveryEnd.Expired, reason: null, delay: null, sharedClock.Latest);
+        // The backoff does not apply, because the lease has already kept the message hidden.
+        DeliveryRecord ended = leased.Record.Ended(tail.Record.Settings, DeliveryEnd.Expired, reason: null, TimeSpan.Zero, sharedClock.Now);
         await TryCommitAsync(tail.Tree, [new DeliveryTransition(leased, ended).OrRemovalIfExpired(sharedClock.Now)], cancellationToken);
     }
 
