@@ -16,7 +16,7 @@ TIME = "2026-01-31T09:15:00.000Z"
 """A fixed timestamp. Clients must not use the service's wall clock to track leases."""
 PAGE = 2
 """Pages are short, so that clients must follow the pagination."""
-WITHOUT_RECORD = ("renew", "extend", "release", "resign", "ack", "nack")
+WITHOUT_RECORD = ("renew", "extend", "release", "ack", "nack")
 """The operations that only renew or end a lease. The service ignores their idempotency keys."""
 
 
@@ -189,8 +189,6 @@ class Model:
         is_held = request.json()["leaseId"] in self._leases
         self._leases_release(request)
         return Response(204, {}) if is_held else problem(410, "lease-lost")
-
-    _semaphores_release = _elections_resign = _locks_release
 
     def _locks_list(self, request: Request) -> Response:
         query = request.query
