@@ -101,6 +101,41 @@ public sealed class QueuePositionTests(QueuePositionTests.Fixture fixture) : ICl
         Assert.False(behind.IsCompleted);
     }
 
+    /// <summary>The retry loop that the guide recommends to clients without heartbeats.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Retry_after_a_timeout_of_10s_leaves_a_frozen_instance_and_keeps_the_queue_position()
+    {
+        string path = $"/v1/locks/{_name}/acquire";
+        const string Body = """{"waitMs":120000}""";
+        string held = (await Cluster.Two.PostAsync(path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
+        await using ServiceProcess frozen = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            Cluster.ZooKeeper.ConnectString,
+            "--LockService:StoreDeadlineMs=20000"
+        );
+        await frozen.ReadyAsync();
+        using var impatient = new HttpClient { BaseAddress = frozen.Address, Timeout = TimeSpan.FromSeconds(10) };
+        Task<Answer> silent = new Caller(impatient).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        string original = await WaitForWaitersAsync("locks", 1);
+        Task<Answer> behind = Cluster.Two.PostAsync(path, new { waitMs = 120_000 });
+        await WaitForWaitersAsync("locks", 2);
+
+        await frozen.FreezeAsync();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => silent);
+        Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(path, Body, ("Idempotency-Key", "k"));
+        await Eventually.TrueAsync("the retry has resumed its queue position", async () =>
+            await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != original
+        );
+        await ReleaseAsync("locks", held);
+
+        Answer granted = (await Eventually.CompletesAsync("the waiter gets the lock", again)).Expect(200);
+        Assert.False(behind.IsCompleted, "a waiter was served out of order");
+        await frozen.KillAsync();
+        await ReleaseAsync("locks", granted.Text("leaseId"));
+        (await Eventually.CompletesAsync("the next waiter is served", behind)).Expect(200);
+    }
+
     /// <summary>Sends a request on a new connection without waiting for the response.</summary>
     private async Task<TcpClient> AskAsync(string path, JsonObject body, string? key)
     {

@@ -20,6 +20,8 @@ internal static partial class ShownResponse
         "expiresAt",
         "remainingMs",
         "lockDelayRemainingMs",
+        "availableInMs",
+        "expiresInMs",
         "retryAfterMs",
         "resetMs",
         "ageMs",

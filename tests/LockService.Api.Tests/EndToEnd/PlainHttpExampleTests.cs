@@ -1,0 +1,182 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Api.Tests.EndToEnd;
+
+/// <summary>
+/// Runs <c>examples/with_lock.py</c> and <c>examples/with-lock.mjs</c> unchanged. A <see cref="Link"/> stands for the load balancer. Each
+/// test runs both languages concurrently, because most of the time is spent waiting for leases.
+/// </summary>
+[Trait("Category", "Integration")]
+public sealed class PlainHttpExampleTests() : InProcessClusterTests(1, PatientStore)
+{
+    private const string PatientStore = "--LockService:StoreDeadlineMs=20000";
+
+    /// <summary>At one step a second, a job of this length needs renewals.</summary>
+    private const int StepsBeyondTtl = 31;
+
+    /// <summary>A job of this length outlasts every deadline of a test.</summary>
+    private const int EndlessSteps = 3600;
+
+    private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);
+    private static readonly Language[] s_languages = [new("/usr/bin/python3", "with_lock.py"), new("node", "with-lock.mjs")];
+
+    [Fact]
+    public async Task Holder_and_waiter_finish_in_turn_although_their_instance_is_killed()
+    {
+        await using ServiceProcess doomed = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            Cluster.ZooKeeper.ConnectString,
+            PatientStore
+        );
+        await doomed.ReadyAsync();
+        using var balancer = new Link(doomed.Address.Port);
+        var killed = new TaskCompletionSource();
+        int queued = 0;
+
+        await ForEachLanguageAsync(async language =>
+        {
+            using var holder = new Job(language, balancer, StepsBeyondTtl);
+            await holder.StartedAsync();
+            using var waiter = new Job(language, balancer, steps: 1);
+            await Eventually.TrueAsync("the waiter is queued", async () => (int)(await LockAsync(language))["queueLength"]! == 1, s_deadline);
+            if (Interlocked.Increment(ref queued) == s_languages.Length)
+            {
+                await doomed.KillAsync();
+                balancer.Retarget(Cluster.One.Address.Port);
+                killed.SetResult();
+            }
+
+            await Eventually.CompletesAsync("the instance is killed", killed.Task, s_deadline);
+            await waiter.StartedAsync();
+            await holder.SucceededAsync();
+            await waiter.SucceededAsync();
+
+            Assert.Equal(StepsBeyondTtl, holder.Tokens.Count);
+            Assert.True(Assert.Single(waiter.Tokens) > holder.Tokens.Max());
+            Assert.False((bool)(await LockAsync(language))["held"]!);
+        });
+    }
+
+    [Fact]
+    public Task Retry_after_a_lost_response_gets_the_lease_of_the_first_attempt() =>
+        ForEachLanguageAsync(async language =>
+        {
+            using var balancer = new Link(Cluster.One.Address.Port);
+            balancer.Stall(ProxyDirections.ToClient);
+            using var job = new Job(language, balancer, steps: 1);
+            await Eventually.TrueAsync("the lock is granted", async () => (bool)(await LockAsync(language))["held"]!, s_deadline);
+            long granted = (long)(await LockAsync(language))["holders"]![0]!["fencingToken"]!;
+
+            balancer.Cut();
+            balancer.Resume();
+
+            await job.SucceededAsync();
+            Assert.Equal(granted, Assert.Single(job.Tokens));
+        });
+
+    [Fact]
+    public Task Holder_that_is_cut_off_stops_before_the_next_client_gets_the_lock() =>
+        ForEachLanguageAsync(async language =>
+        {
+            using var balancer = new Link(Cluster.One.Address.Port);
+            using var job = new Job(language, balancer, EndlessSteps);
+            await job.StartedAsync();
+
+            balancer.Stall();
+            (await Caller.PostAsync($"{language.LockPath}/acquire", """{"waitMs":90000}""")).Expect(200);
+            int stepsAtHandover = job.Tokens.Count;
+
+            await job.FailedAsync("The lease is lost.");
+            Assert.Equal(stepsAtHandover, job.Tokens.Count);
+        });
+
+    [Fact]
+    public Task Rejection_by_the_service_is_reported_with_its_code() =>
+        ForEachLanguageAsync(async language =>
+        {
+            using var balancer = new Link(Cluster.One.Address.Port);
+            using var job = new Job(language, balancer, steps: 1, name: "*");
+
+            await job.FailedAsync("invalid-request: ");
+            Assert.Empty(job.Tokens);
+        });
+
+    private static Task ForEachLanguageAsync(Func<Language, Task> test) => Task.WhenAll(s_languages.Select(test));
+
+    private async Task<JsonNode> LockAsync(Language language) => (await Caller.GetAsync(language.LockPath)).Expect(200).Json;
+
+    private sealed record Language(string Interpreter, string File)
+    {
+        /// <summary>The name has a slash, which the example must escape.</summary>
+        internal string Lock => $"examples/{File}";
+
+        internal string LockPath => $"/v1/locks/{Uri.EscapeDataString(Lock)}";
+    }
+
+    /// <summary>A running example, which prints a line that ends with its fencing token for each step.</summary>
+    private sealed class Job : IDisposable
+    {
+        private readonly Process _process;
+        private readonly Task<string> _errors;
+
+        internal Job(Language language, Link balancer, int steps, string? name = null)
+        {
+            var start = new ProcessStartInfo(
+                language.Interpreter,
+                [Repository.File($"examples/{language.File}"), name ?? language.Lock, $"{steps}"]
+            )
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                Environment = { ["LOCKSERVICE_URL"] = $"http://127.0.0.1:{balancer.Port}", ["no_proxy"] = "*" },
+            };
+            _process = Process.Start(start)!;
+            _errors = _process.StandardError.ReadToEndAsync();
+            _process.OutputDataReceived += (_, line) =>
+            {
+                if (line.Data is not null)
+                {
+                    Tokens.Enqueue(long.Parse(line.Data.Split(' ')[^1], CultureInfo.InvariantCulture));
+                }
+            };
+            _process.BeginOutputReadLine();
+        }
+
+        /// <summary>The fencing token of each step so far.</summary>
+        internal ConcurrentQueue<long> Tokens { get; } = new();
+
+        internal async Task StartedAsync()
+        {
+            await Eventually.TrueAsync("the job starts", () => !Tokens.IsEmpty || _process.HasExited, s_deadline);
+            if (_process.HasExited)
+            {
+                await SucceededAsync();
+            }
+        }
+
+        internal async Task SucceededAsync() => Assert.True(await ExitCodeAsync() == 0, await _errors);
+
+        internal async Task FailedAsync(string message)
+        {
+            Assert.NotEqual(0, await ExitCodeAsync());
+            Assert.Contains(message, await _errors, StringComparison.Ordinal);
+        }
+
+        public void Dispose()
+        {
+            _process.Kill();
+            _process.Dispose();
+        }
+
+        private async Task<int> ExitCodeAsync()
+        {
+            await Eventually.CompletesAsync("the example exits", _process.WaitForExitAsync(), s_deadline);
+            return _process.ExitCode;
+        }
+    }
+}
