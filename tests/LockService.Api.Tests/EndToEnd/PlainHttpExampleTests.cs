@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using LockService.Testing;
 using Xunit;
@@ -43,7 +45,11 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1, PatientSt
             using var holder = new Job(language, balancer, StepsBeyondTtl);
             await holder.StartedAsync();
             using var waiter = new Job(language, balancer, steps: 1);
-            await Eventually.TrueAsync("the waiter is queued", async () => (int)(await LockAsync(language))["queueLength"]! == 1, s_deadline);
+            await Eventually.TrueAsync(
+                "the waiter is queued",
+                async () => (int)(await LockAsync(language))["queueLength"]! == 1,
+                s_deadline
+            );
             if (Interlocked.Increment(ref queued) == s_languages.Length)
             {
                 await doomed.KillAsync();
@@ -93,6 +99,24 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1, PatientSt
 
             await job.FailedAsync("The lease is lost.");
             Assert.Equal(stepsAtHandover, job.Tokens.Count);
+        });
+
+    [Fact]
+    public Task Not_found_from_a_proxy_is_retried() =>
+        ForEachLanguageAsync(async language =>
+        {
+            using var proxy = new TcpListener(IPAddress.Loopback, 0);
+            proxy.Start();
+            using var balancer = new Link(((IPEndPoint)proxy.LocalEndpoint).Port);
+            using var job = new Job(language, balancer, steps: 1);
+            using Socket first = await Eventually.CompletesAsync("the first attempt arrives", proxy.AcceptSocketAsync(), s_deadline);
+            Assert.NotEqual(0, await Eventually.CompletesAsync("the request begins", first.ReceiveAsync(new byte[1])));
+
+            balancer.Retarget(Cluster.One.Address.Port);
+            await first.SendAsync("HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+
+            await job.SucceededAsync();
+            Assert.Single(job.Tokens);
         });
 
     [Fact]
