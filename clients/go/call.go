@@ -29,10 +29,12 @@ type call struct {
 	wait time.Duration
 	// needsKey is set for writes that must not be applied twice.
 	needsKey bool
+	// isDuplicateHarmless is set if the call may be retried after the service has dropped the record of its key.
+	isDuplicateHarmless bool
+	// endsLease is set if the call only ends leases. The service keeps no record of it, so the retry of an applied attempt gets a 410.
+	endsLease bool
 	// retryTooMany enables retries after status 429 for a call that has no wait.
 	retryTooMany bool
-	// retention is the value for the Idempotency-Retention header, if any.
-	retention string
 	// onAbandoned is called if the caller cancels a call that may have been applied. The function replay resends it with the same
 	// idempotency key and without waiting, so its response reveals what was granted.
 	onAbandoned func(replay func() (response, error))
@@ -57,6 +59,16 @@ func write(method, path string, body any, wait time.Duration) call {
 // idempotentPost returns a call that is safe to apply twice. It has no idempotency key, so the service stores no record of it.
 func idempotentPost(path string, body Object) call {
 	return call{method: http.MethodPost, path: path, body: body}
+}
+
+// leaseRequest returns a call that requests a lease or waits on behalf of one. A duplicate grant does no harm, because it expires.
+func leaseRequest(path string, body Object, wait time.Duration) call {
+	return call{method: http.MethodPost, path: path, body: body, wait: wait, needsKey: true, isDuplicateHarmless: true}
+}
+
+// endLease returns a release, a resignation, an ack or a nack.
+func endLease(path string, body Object) call {
+	return call{method: http.MethodPost, path: path, body: body, endsLease: true, retryTooMany: true}
 }
 
 // with returns a copy of the call with a header set, unless the value is empty.
@@ -135,7 +147,7 @@ type response struct {
 	status int
 	header http.Header
 	body   []byte
-	// mayBeDuplicate is set if an earlier attempt may also have been applied.
+	// mayBeDuplicate is set if an earlier attempt may also have been applied. If the call ends a lease, the body may then be empty.
 	mayBeDuplicate bool
 }
 

@@ -48,6 +48,7 @@ type Options struct {
 	// Owner is the name that others see as the holder of a lock, as a candidate or as a group member. Default: host:pid.
 	Owner string
 	// RetryTimeout is how long a call is retried while the service is unavailable. A call with a longer wait is retried for that long.
+	// A write whose duplicate could do harm, such as an increment, is retried for at most 110 s after an attempt with an unknown outcome.
 	// Default: 30 s.
 	RetryTimeout time.Duration
 	// RetryTooManyRequests makes the client retry calls without a wait after a quota error (status 429), once Retry-After has passed.
@@ -95,6 +96,7 @@ func New(options ...*Options) (*Client, error) {
 	r := &requester{
 		instances:      newInstances(urls),
 		credentials:    credentials,
+		recordClock:    now,
 		retryTimeout:   orDefault(o.RetryTimeout, 30*time.Second),
 		resendInterval: resendInterval,
 		retryTooMany:   o.RetryTooManyRequests,

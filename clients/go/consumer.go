@@ -21,8 +21,6 @@ const (
 	stoppingTimeout = 10 * time.Second
 	// cancellationTime is how long a stopping consumer waits for a handler that it has cancelled.
 	cancellationTime = 3 * time.Second
-	// defaultBackoff applies after a message's first failure, if neither the queue nor the options set a delay. It doubles each time.
-	defaultBackoff = time.Second
 )
 
 var (
@@ -38,7 +36,7 @@ type ConsumeOptions struct {
 	// Default: 30 s.
 	Lease time.Duration
 	// RetryDelay is the delay before a message is redelivered after its handler failed, up to 7 days. By default the delay doubles with
-	// each failure, starting at the queue's backoff or else at 1 s.
+	// each failure, starting at the queue's backoff.
 	RetryDelay time.Duration
 	// ShutdownTimeout is how long running handlers may continue once the consumer is stopping, or [Forever]. Their contexts then end with
 	// the cause [ErrStopped], and their messages are returned to the queue within 3 s. Default: 20 s.
@@ -215,8 +213,6 @@ func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure er
 			body["delayMs"] = 0
 		case c.options.RetryDelay > 0:
 			body["delayMs"] = c.options.RetryDelay.Milliseconds()
-		default:
-			body["defaultBackoffMs"] = defaultBackoff.Milliseconds()
 		}
 		err = c.queue.settle(ctx, "nack", body, []*Message{message})
 		c.options.OnError(failure, message)

@@ -26,13 +26,15 @@ type IncrementOptions struct {
 	Min, Max *int64
 	// Initial is the value of a counter that does not exist yet.
 	Initial int64
+	// TTL makes the counter expire after this time, up to 400 days. It applies only if this call creates the counter.
+	TTL time.Duration
 }
 
 // Increment adds by, which may be negative, and returns the new value. It creates the counter if necessary, and fails with
 // [ErrCounterOutOfRange] if the result would be out of bounds.
 func (c *Counter) Increment(ctx context.Context, by int64, options ...*IncrementOptions) (int64, error) {
 	o := optionsOf(options)
-	body := omitZero(Object{"min": o.Min, "max": o.Max, "initial": o.Initial})
+	body := omitZero(Object{"min": o.Min, "max": o.Max, "initial": o.Initial, "ttlMs": option("TTL", o.TTL)})
 	body["by"] = by
 	reply, err := sendJSON[struct{ Value int64 }](ctx, c.client.requester, c.post("increment", body, 0))
 	return reply.Value, err
@@ -53,15 +55,27 @@ func (c *Counter) WaitForAtMost(ctx context.Context, value int64, wait time.Dura
 	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atMost", strconv.FormatInt(value, 10)))
 }
 
-// Set sets the counter's value.
-func (c *Counter) Set(ctx context.Context, value int64) (CounterState, error) {
-	return sendJSON[CounterState](ctx, c.client.requester, c.put(Object{"value": value}))
+// SetCounterOptions configures [Counter.Set] and [Counter.SetIf].
+type SetCounterOptions struct {
+	// TTL makes the counter expire after this time, up to 400 days. By default it does not expire, even if it had a TTL before.
+	TTL time.Duration
 }
 
-// SetIf sets the value if the counter still has the given version, and otherwise fails with [ErrPreconditionFailed].
-func (c *Counter) SetIf(ctx context.Context, version, value int64) (CounterState, error) {
-	call := c.put(Object{"value": value}).with("If-Match", fmt.Sprintf(`"%d"`, version))
+// Set sets the counter's value and replaces its TTL.
+func (c *Counter) Set(ctx context.Context, value int64, options ...*SetCounterOptions) (CounterState, error) {
+	return sendJSON[CounterState](ctx, c.client.requester, c.set(value, optionsOf(options)))
+}
+
+// SetIf is like [Counter.Set], but fails with [ErrPreconditionFailed] unless the counter still has the given version.
+func (c *Counter) SetIf(ctx context.Context, version, value int64, options ...*SetCounterOptions) (CounterState, error) {
+	call := c.set(value, optionsOf(options)).with("If-Match", fmt.Sprintf(`"%d"`, version))
 	return sendJSON[CounterState](ctx, c.client.requester, call)
+}
+
+func (c *Counter) set(value int64, o SetCounterOptions) call {
+	body := omitZero(Object{"ttlMs": option("TTL", o.TTL)})
+	body["value"] = value
+	return c.put(body)
 }
 
 // Remove deletes the counter.
@@ -76,4 +90,6 @@ type CounterState struct {
 	// Version increases with every change.
 	Version    int64     `json:"version"`
 	ModifiedAt time.Time `json:"modifiedAt"`
+	// ExpiresInMs is the time until the counter expires, or nil if it has no TTL.
+	ExpiresInMs *int64 `json:"expiresInMs"`
 }

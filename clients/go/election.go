@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"time"
 )
 
@@ -88,13 +87,13 @@ func (e *Election) campaign(ctx context.Context, o ElectionOptions, wait time.Du
 
 // Proclaim changes the value that the leader publishes.
 func (e *Election) Proclaim(ctx context.Context, leadership *Lease, value any) error {
-	_, err := e.client.leases.sendAsHolder(ctx, leadership, http.MethodPost, e.path("proclaim"), Object{"value": value}, 0)
+	_, err := e.client.leases.sendAsHolder(ctx, leadership, e.post("proclaim", Object{"value": value}, 0))
 	return err
 }
 
-// Resign gives up leadership. It passes to successor if that candidate is waiting, and otherwise to the first waiting candidate.
-func (e *Election) Resign(ctx context.Context, leadership *Lease, successor string) error {
-	return e.client.leases.releaseWith(ctx, leadership, http.MethodPost, e.path("resign"), omitZero(Object{"successor": successor}))
+// Resign gives up leadership, as [Lease.Release] does, but returns an error unless the service confirms it.
+func (e *Election) Resign(ctx context.Context, leadership *Lease) error {
+	return e.client.leases.releaseWith(ctx, leadership, endLease(e.path("resign"), Object{}))
 }
 
 // Get returns the leader and the candidates.

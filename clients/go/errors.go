@@ -15,12 +15,13 @@ import (
 var (
 	// ErrLockHeld means that another client holds the lock.
 	ErrLockHeld = errors.New("the lock is held")
+	// ErrAlreadyRan means that a request with a MinHold came after, or waited for, a run of the job that ended normally. Do not retry it.
+	// [Error.Problem] has the owner and the fencingToken of that run, and availableInMs.
+	ErrAlreadyRan = errors.New("the job has already run")
 	// ErrNoPermits means that the semaphore has too few free permits.
 	ErrNoPermits = errors.New("too few permits are free")
 	// ErrNotElected means that another candidate is the leader.
 	ErrNotElected = errors.New("another candidate is the leader")
-	// ErrBarrierIncomplete means that not all participants arrived in time, or that the barrier was broken.
-	ErrBarrierIncomplete = errors.New("the barrier is incomplete")
 	// ErrTooFewMembers means that the group did not reach the expected size in time.
 	ErrTooFewMembers = errors.New("the group has too few members")
 	// ErrNotLoaded means that another client is still computing the value.
@@ -29,8 +30,6 @@ var (
 	ErrRateLimited = errors.New("the rate limit is exhausted")
 	// ErrQueueFull means that the queue has reached its maximum length.
 	ErrQueueFull = errors.New("the queue is full")
-	// ErrStaleToken means that a higher fencing token has already passed the fence. Do not write.
-	ErrStaleToken = errors.New("the fencing token is stale")
 	// ErrCounterOutOfRange means that the counter is, or would be, outside the given bounds.
 	ErrCounterOutOfRange = errors.New("the counter is out of range")
 	// ErrPreconditionFailed means that the value has changed since it was read.
@@ -63,14 +62,13 @@ const (
 
 var errorsByCode = map[string]error{
 	"lock-held":            ErrLockHeld,
+	"already-ran":          ErrAlreadyRan,
 	"no-permits":           ErrNoPermits,
 	"not-elected":          ErrNotElected,
-	"barrier-incomplete":   ErrBarrierIncomplete,
 	"too-few-members":      ErrTooFewMembers,
 	"not-loaded":           ErrNotLoaded,
 	"rate-limited":         ErrRateLimited,
 	"queue-full":           ErrQueueFull,
-	"stale-token":          ErrStaleToken,
 	"counter-out-of-range": ErrCounterOutOfRange,
 	"precondition-failed":  ErrPreconditionFailed,
 	"not-found":            ErrNotFound,
@@ -115,7 +113,12 @@ func (e *Error) Unwrap() error {
 
 // isInstanceFailure reports whether another instance may do better.
 func (e *Error) isInstanceFailure() bool {
-	return e.Status == 0 || e.Status >= http.StatusBadGateway && e.Status <= http.StatusGatewayTimeout
+	return e.Status == 0 || e.Code == codeUnreachable || e.Status >= http.StatusBadGateway && e.Status <= http.StatusGatewayTimeout
+}
+
+// isAmbiguous reports whether an error response leaves open that the request, or an earlier attempt of it, is applied.
+func (e *Error) isAmbiguous() bool {
+	return e.Status == http.StatusBadGateway || e.Status == http.StatusGatewayTimeout || e.Code == codeUnreachable || e.Code == codeInProgress
 }
 
 // isTransient reports whether the service is unavailable or overloaded, so that the same request may succeed later.
@@ -165,17 +168,20 @@ func (e causedError) Error() string        { return fmt.Sprintf("%v: %v", e.err,
 func (e causedError) Is(target error) bool { return errors.Is(e.err, target) }
 func (e causedError) Unwrap() error        { return e.cause }
 
-// parseProblem reads an error response. One from a proxy has no problem details, but may have a Retry-After header.
-func parseProblem(response response) *Error {
+// parseProblem reads an error response. One without problem details comes from a proxy, whose status says nothing about the request:
+// Traefik returns 404 while no instance is ready, and Varnish returns 503 if its connection breaks after the request was applied. Such a
+// response counts as a broken connection, but may have a Retry-After header.
+func parseProblem(baseURL string, response response) *Error {
+	const format = "the %d response from %s did not come from LockService; check the URL, and that any proxy in between has a ready instance"
 	status, body := response.status, response.body
-	result := &Error{Code: fmt.Sprintf("http-%d", status), Status: status, Detail: fmt.Sprintf("the response had status %d", status)}
+	result := &Error{Code: codeUnreachable, Status: status, Detail: fmt.Sprintf(format, status, baseURL)}
 	var problem struct {
 		Code, Detail string
 		RetryAfterMs int64
 	}
 	var fields map[string]json.RawMessage
 	isProblem := strings.HasPrefix(response.header.Get("Content-Type"), "application/problem+json")
-	if isProblem && json.Unmarshal(body, &problem) == nil && json.Unmarshal(body, &fields) == nil {
+	if isProblem && json.Unmarshal(body, &problem) == nil && problem.Code != "" && json.Unmarshal(body, &fields) == nil {
 		result.Code, result.Detail, result.RetryAfter = problem.Code, problem.Detail, milliseconds(problem.RetryAfterMs)
 		// This field contains lease ids, and errors end up in logs.
 		delete(fields, "lost")

@@ -53,7 +53,7 @@ func (r *requester) watch(ctx context.Context, path string, handle func(Event) e
 
 // stream reads events until the service closes the connection or handle returns false.
 func (r *requester) stream(ctx context.Context, call call, handle func(event Event, id string) bool) error {
-	a := newAttempt(ctx, maxSilence, maxSilence)
+	a := newAttempt(ctx, maxSilence)
 	defer a.end()
 	baseURL := r.instances.choose(call.path)
 	fail := func(problem *Error) error {
@@ -63,18 +63,18 @@ func (r *requester) stream(ctx context.Context, call call, handle func(event Eve
 		r.blame(a, baseURL, problem)
 		return problem
 	}
-	response, err := r.open(a, baseURL, call, maxSilence)
+	response, err := r.open(a, baseURL, call)
 	if err != nil {
 		return fail(a.unreachable(baseURL, err))
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		rejection, _ := a.read(response, 0)
-		return fail(parseProblem(rejection))
+		rejection, _ := a.read(response, 0, func() {})
+		return fail(parseProblem(baseURL, rejection))
 	}
 	var event Event
 	var id string
-	for lines := bufio.NewReader(a.track(response.Body, maxSilence)); ; {
+	for lines := bufio.NewReader(a.track(response.Body)); ; {
 		line, err := lines.ReadBytes('\n')
 		if err == io.EOF {
 			return nil

@@ -3,7 +3,6 @@ package lockservice
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"time"
 )
 
@@ -86,7 +85,7 @@ func (g *Group) Assignment(ctx context.Context, membership *Lease, partitions in
 	o := optionsOf(options)
 	body := omitZero(Object{"partitions": partitions, "released": o.Released, "after": o.After})
 	var assignment Assignment
-	result, err := g.client.leases.sendAsHolder(ctx, membership, http.MethodPost, g.path("assignment"), body, o.Wait)
+	result, err := g.client.leases.sendAsHolder(ctx, membership, leaseRequest(g.path("assignment"), body, o.Wait))
 	if err == nil {
 		err = result.decode(&assignment)
 	}

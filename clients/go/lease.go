@@ -14,10 +14,9 @@ import (
 // stop. The TTL is counted from when the request that granted or renewed the lease was sent, on a clock that keeps running while the
 // machine is suspended. A lost lease stays lost, even if a late renewal succeeds.
 type Lease struct {
-	id      Secret
-	token   int64
-	members []string
-	ttl     time.Duration
+	id    Secret
+	token int64
+	ttl   time.Duration
 	// route is the path of the request that acquired the lease.
 	route string
 	// manager is nil for fake leases and for the leases of messages.
@@ -49,11 +48,6 @@ func (l *Lease) ID() string {
 // String describes the lease without its id.
 func (l *Lease) String() string {
 	return fmt.Sprintf("Lease{ID:%s FencingToken:%d Held:%t}", redacted, l.FencingToken(), l.Check() == nil)
-}
-
-// Members returns the names of the held permits if the semaphore is a pool.
-func (l *Lease) Members() []string {
-	return l.members
 }
 
 // FencingToken increases with every exclusive grant. Send it with your writes, so that your storage can reject a client that stalled and

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -43,7 +42,6 @@ type grant struct {
 	FencingToken int64
 	TTLMs        int64
 	WaitedMs     int64
-	Members      []string
 }
 
 func (g grant) expiry(sentAt time.Duration) time.Duration {
@@ -63,7 +61,7 @@ func (m *leaseManager) acquire(ctx context.Context, path string, body Object, wa
 func (m *leaseManager) request(ctx context.Context, path string, body Object, wait time.Duration) (lease *Lease, result response, err error) {
 	defer m.begin()()
 	wait = longer(wait, 0)
-	call := write(http.MethodPost, path, body, wait)
+	call := leaseRequest(path, body, wait)
 	reopenPath := ""
 	if body["minHoldMs"] != nil {
 		reopenPath = strings.TrimSuffix(path, "acquire") + "release"
@@ -102,7 +100,6 @@ func (m *leaseManager) hold(result response, route string) (*Lease, error) {
 	}
 	lease := &Lease{
 		id:      NewSecret(g.LeaseID),
-		members: g.Members,
 		ttl:     milliseconds(g.TTLMs),
 		route:   route,
 		manager: m,
@@ -113,10 +110,10 @@ func (m *leaseManager) hold(result response, route string) (*Lease, error) {
 	return lease, nil
 }
 
-// sendAsHolder sends a request on behalf of a lease's holder.
-func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, method, path string, body Object, wait time.Duration) (response, error) {
-	body["leaseId"] = lease.ID()
-	result, err := m.requester.send(ctx, write(method, path, body, wait))
+// sendAsHolder sends a call on behalf of a lease's holder. The call's body must be an Object.
+func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, call call) (response, error) {
+	call.body.(Object)["leaseId"] = lease.ID()
+	result, err := m.requester.send(ctx, call)
 	if errors.Is(err, ErrLeaseLost) {
 		_ = lease.end(ErrLeaseLost)
 	}
@@ -124,10 +121,10 @@ func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, method, p
 }
 
 // releaseWith ends a lease with a request other than a plain release.
-func (m *leaseManager) releaseWith(ctx context.Context, lease *Lease, method, path string, body Object) error {
+func (m *leaseManager) releaseWith(ctx context.Context, lease *Lease, call call) error {
 	lease.beginPendingRelease()
 	defer lease.endPendingRelease()
-	_, err := m.sendAsHolder(ctx, lease, method, path, body, 0)
+	_, err := m.sendAsHolder(ctx, lease, call)
 	if err == nil {
 		m.forget(lease)
 	} else {
@@ -179,9 +176,8 @@ func (m *leaseManager) release(lease *Lease) bool {
 func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration, route string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), remaining)
 	defer cancel()
-	call := idempotentPost("/v1/leases/release", Object{"leaseIds": ids})
+	call := endLease("/v1/leases/release", Object{"leaseIds": ids})
 	call.route = route
-	call.retryTooMany = true
 	var reply struct{ Lost []string }
 	result, err := m.requester.send(ctx, call)
 	// If the release was retried, "lost" may only mean that the first attempt already released the leases.
@@ -207,7 +203,7 @@ func (m *leaseManager) releaseUnused(id string, ttl time.Duration, route, reopen
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	_ = m.requester.do(ctx, write(http.MethodPost, reopenPath, Object{"leaseId": id, "reopen": true}, 0))
+	_ = m.requester.do(ctx, endLease(reopenPath, Object{"leaseId": id, "reopen": true}))
 }
 
 // inBackground runs a cleanup that close waits for.

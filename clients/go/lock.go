@@ -3,7 +3,6 @@ package lockservice
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 )
 
@@ -40,7 +39,8 @@ type LockOptions struct {
 	Mode LockMode
 	// LockDelay keeps the lock unavailable for this long after its lease has expired.
 	LockDelay time.Duration
-	// MinHold keeps the lock unavailable for this long after the grant, even if it is released earlier.
+	// MinHold keeps the lock unavailable for this long after the grant, even if it is released earlier. A request with a MinHold waits
+	// only for a run that is still in progress, and fails with [ErrAlreadyRan] once that run has ended normally.
 	MinHold time.Duration
 	// MaxHold ends the lease after this long, regardless of renewals.
 	MaxHold time.Duration
@@ -55,9 +55,14 @@ func (l *Lock) Acquire(ctx context.Context, options ...*LockOptions) (*Lease, er
 	return l.acquire(ctx, o, orDefault(o.Wait, Forever))
 }
 
-// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free.
+// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free. If the reason is
+// [ErrAlreadyRan], [errors.Is] finds both.
 func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
-	return l.acquire(ctx, optionsOf(options), 0)
+	lease, err := l.acquire(ctx, optionsOf(options), 0)
+	if errors.Is(err, ErrAlreadyRan) {
+		err = withCause(ErrLockHeld, err)
+	}
+	return lease, err
 }
 
 // WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context passed to work comes
@@ -88,7 +93,7 @@ func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (
 
 // Reopen releases the lock and cancels the rest of its MinHold, for example because the job failed and another client should retry it.
 func (l *Lock) Reopen(ctx context.Context, lease *Lease) error {
-	return l.client.leases.releaseWith(ctx, lease, http.MethodPost, l.path("release"), Object{"reopen": true})
+	return l.client.leases.releaseWith(ctx, lease, endLease(l.path("release"), Object{"reopen": true}))
 }
 
 // Get returns the lock's holders and waiters.

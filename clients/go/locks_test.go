@@ -92,16 +92,24 @@ func TestSharedHoldersExcludeOnlyExclusiveOnes(t *testing.T) {
 	expectError(t, errorOf(lock.TryAcquire(ctx)), lockservice.ErrLockHeld)
 }
 
-func TestMultilockAcquiresAllOrNone(t *testing.T) {
+func TestManyWaitsBlockNeitherRenewalNorRelease(t *testing.T) {
 	t.Parallel()
-	both := client.Multilock("together/a", "together/b")
-	lease := must(both.Acquire(ctx, &lockservice.MultilockOptions{Shared: []string{"together/b"}}))(t)
-	must(client.Lock("together/b").Acquire(ctx, &lockservice.LockOptions{Mode: lockservice.Shared}))(t).Release()
-	if _, err := both.TryAcquire(ctx); !errors.Is(err, lockservice.ErrLockHeld) {
-		t.Error(err)
+	const waiters = 120
+	lock := client.Lock("crowded")
+	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{TTL: time.Hour}))(t)
+	results := make(chan error, waiters)
+	for i := 0; i < waiters; i++ {
+		go func() {
+			work := func(context.Context, *lockservice.Lease) error { return nil }
+			results <- client.WithLock(ctx, "crowded", work, &lockservice.LockOptions{Wait: 2 * timeout})
+		}()
 	}
-	lease.Release()
-	must(both.TryAcquire(ctx))(t).Release()
+	eventually(t, "all are waiting", func() bool { return must(lock.Get(ctx))(t).QueueLength == waiters })
+	expectError(t, lease.Renew(ctx), nil)
+	expectError(t, lease.Release(), nil)
+	for i := 0; i < waiters; i++ {
+		expectError(t, <-results, nil)
+	}
 }
 
 func TestMinHoldKeepsLockUnavailableUnlessReopened(t *testing.T) {
@@ -115,6 +123,9 @@ func TestMinHoldKeepsLockUnavailableUnlessReopened(t *testing.T) {
 	if _, err := lock.TryAcquire(ctx); !errors.Is(err, lockservice.ErrLockHeld) {
 		t.Error(err)
 	}
+	daily := &lockservice.LockOptions{MinHold: time.Hour, Wait: timeout}
+	expectError(t, errorOf(lock.Acquire(ctx, daily)), lockservice.ErrAlreadyRan)
+	expectError(t, errorOf(lock.TryAcquire(ctx, daily)), lockservice.ErrLockHeld)
 }
 
 func TestCancellingParentEndsContextButKeepsLease(t *testing.T) {

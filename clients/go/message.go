@@ -13,9 +13,7 @@ type Message struct {
 	// DeliveryCount is 1 for the first delivery.
 	DeliveryCount int       `json:"deliveryCount"`
 	EnqueuedAt    time.Time `json:"enqueuedAt"`
-	// ScheduledAt is the time of the run that enqueued the message, or nil if no schedule did.
-	ScheduledAt *time.Time `json:"scheduledAt"`
-	lease       *Lease
+	lease         *Lease
 }
 
 // Decode unmarshals the JSON body into the value that body points to.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"time"
 )
 
@@ -80,5 +79,5 @@ func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.C
 	}
 	body := omitZero(Object{"ttlMs": ttl})
 	body["value"] = json.RawMessage(value)
-	return value, o.client.leases.releaseWith(ctx, lease, http.MethodPut, o.path(), body)
+	return value, o.client.leases.releaseWith(ctx, lease, o.put(body))
 }

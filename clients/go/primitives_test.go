@@ -23,13 +23,9 @@ func TestSemaphoreEnforcesItsLimit(t *testing.T) {
 	if err := semaphore.ForceRelease(ctx, "a test"); err != nil {
 		t.Error(err)
 	}
-	pool := client.Semaphore("machines")
-	must(pool.SetMembers(ctx, "a", "b"))(t)
-	if machine := must(pool.Acquire(ctx))(t); len(machine.Members()) != 1 {
-		t.Errorf("%+v", machine)
-	} else {
-		machine.Release()
-	}
+	permanent := client.Semaphore("machines")
+	must(permanent.Set(ctx, 2))(t)
+	must(permanent.Acquire(ctx))(t).Release()
 }
 
 func TestLeaderAndItsValueAreVisible(t *testing.T) {
@@ -49,7 +45,7 @@ func TestLeaderAndItsValueAreVisible(t *testing.T) {
 	if leaders := must(client.Elections(ctx, "scheduler"))(t); len(leaders) != 1 || string(leaders[0].Leader.Value) != `"http://a"` {
 		t.Errorf("%+v", leaders)
 	}
-	if err := election.Resign(ctx, leadership, ""); err != nil || leadership.Check() == nil {
+	if err := election.Resign(ctx, leadership); err != nil || leadership.Check() == nil {
 		t.Errorf("Still the leader: %v", err)
 	}
 }
@@ -73,26 +69,6 @@ func TestGroupAssignsPartitionsToMembers(t *testing.T) {
 	}
 	if _, err := group.Assignment(ctx, member, 8, nil); !errors.Is(err, lockservice.ErrLeaseLost) || member.Check() == nil {
 		t.Errorf("Still a member: %v", err)
-	}
-}
-
-func TestBarrierWaitsForAllParties(t *testing.T) {
-	t.Parallel()
-	barrier := client.Barrier("start")
-	if _, err := barrier.Arrive(ctx, "a", 2, &lockservice.BarrierOptions{Wait: time.Millisecond}); !errors.Is(err, lockservice.ErrBarrierIncomplete) {
-		t.Error(err)
-	}
-	arrived := make(chan error)
-	go func() {
-		_, err := barrier.Arrive(ctx, "a", 2, nil)
-		arrived <- err
-	}()
-	generation := must(barrier.Arrive(ctx, "b", 2, &lockservice.BarrierOptions{Data: 7}))(t)
-	if err := <-arrived; err != nil || len(generation.Participants) != 2 {
-		t.Errorf("%+v: %v", generation, err)
-	}
-	if state := must(barrier.Get(ctx))(t); state.Generation != generation.Generation {
-		t.Errorf("%+v", state)
 	}
 }
 
@@ -225,20 +201,6 @@ func TestOnceDoesNotPublishAfterLeaseLossOrCancellation(t *testing.T) {
 	}
 }
 
-func TestFenceRejectsStaleToken(t *testing.T) {
-	t.Parallel()
-	fence := client.Fence("disk")
-	if _, err := fence.Pass(ctx, 2); err != nil {
-		t.Error(err)
-	}
-	if _, err := fence.Pass(ctx, 1); !errors.Is(err, lockservice.ErrStaleToken) {
-		t.Error(err)
-	}
-	if state := must(fence.Get(ctx))(t); state.Highest != 2 {
-		t.Errorf("%+v", state)
-	}
-}
-
 func TestTransactionAppliesAllOperations(t *testing.T) {
 	t.Parallel()
 	transaction := lockservice.Transaction{
@@ -253,25 +215,18 @@ func TestTransactionAppliesAllOperations(t *testing.T) {
 	}
 }
 
-func TestScheduleEnqueuesMessages(t *testing.T) {
+func TestCounterTTLIsSetAtCreationAndReplacedBySet(t *testing.T) {
 	t.Parallel()
-	schedule := client.Schedule("beat")
-	must(schedule.Set(ctx, "beats", "tick", lockservice.ScheduleOptions{Every: 500 * time.Millisecond}))(t)
-	messages := must(client.Queue("beats").Dequeue(ctx, &lockservice.DequeueOptions{Wait: timeout}))(t)
-	if len(messages) != 1 || string(messages[0].Body) != `"tick"` || messages[0].ScheduledAt == nil {
-		t.Errorf("%+v", messages)
+	counter := client.Counter("expiring")
+	must(counter.Increment(ctx, 1, &lockservice.IncrementOptions{TTL: time.Hour}))(t)
+	if left := must(counter.Get(ctx))(t).ExpiresInMs; left == nil || *left > time.Hour.Milliseconds() {
+		t.Errorf("After the increment, the counter expires in %v.", left)
 	}
-	if err := schedule.Pause(ctx, ""); err != nil || must(schedule.Get(ctx))(t).NextAt != nil {
-		t.Errorf("The schedule is not paused: %v", err)
+	if left := must(counter.Set(ctx, 0, &lockservice.SetCounterOptions{TTL: 24 * time.Hour}))(t).ExpiresInMs; left == nil || *left <= time.Hour.Milliseconds() {
+		t.Errorf("After a Set with a TTL, the counter expires in %v.", left)
 	}
-	if err := schedule.Resume(ctx, ""); err != nil || must(schedule.Get(ctx))(t).State != "active" {
-		t.Errorf("The schedule is not resumed: %v", err)
-	}
-	if schedules := must(client.Schedules(ctx, "beat"))(t); len(schedules) != 1 || schedules[0].EveryMs != 500 {
-		t.Errorf("%+v", schedules)
-	}
-	if err := schedule.Remove(ctx, ""); err != nil {
-		t.Error(err)
+	if left := must(counter.Set(ctx, 0))(t).ExpiresInMs; left != nil {
+		t.Errorf("After a Set without a TTL, the counter expires in %d ms.", *left)
 	}
 }
 

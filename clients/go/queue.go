@@ -75,7 +75,7 @@ func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Mes
 	o := optionsOf(options)
 	ttl := orDefault(o.Lease, defaultMessageLease)
 	send := func(call call) (response, error) { return q.client.requester.send(ctx, call) }
-	call := q.post("dequeue", Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}, o.Wait)
+	call := leaseRequest(q.path("dequeue"), Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}, o.Wait)
 	call.onAbandoned = q.returnAbandoned
 	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
 	// estimate leaves too little lease time, so the leases are extended before they are used.
@@ -139,16 +139,19 @@ func (q *Queue) NackAfter(ctx context.Context, delay time.Duration, messages ...
 
 func (q *Queue) settle(ctx context.Context, operation string, body Object, messages []*Message) error {
 	body["leaseIds"] = leaseIDs(messages)
-	call := q.post(operation, body, 0)
-	call.retryTooMany = true
-	reply, err := sendJSON[struct{ Lost []string }](ctx, q.client.requester, call)
+	result, err := q.client.requester.send(ctx, endLease(q.path(operation), body))
 	for _, message := range messages {
 		message.lease.beginRelease(ErrReleased)
 	}
-	if err == nil && len(reply.Lost) > 0 {
-		return ErrLeaseLost
+	// After a retry, "lost" may only mean that the first attempt has settled the messages.
+	if err != nil || result.mayBeDuplicate {
+		return err
 	}
-	return err
+	var reply struct{ Lost []string }
+	if err := result.decode(&reply); err != nil || len(reply.Lost) == 0 {
+		return err
+	}
+	return ErrLeaseLost
 }
 
 // extend restarts the leases of messages.
@@ -208,8 +211,8 @@ type QueueSettings struct {
 	MaxLength int
 	// MaxDeliveries is how often a message is delivered before it becomes a dead letter.
 	MaxDeliveries int
-	// Backoff is the delay after a message's first failed delivery. It doubles with each further failure, up to MaxBackoff.
-	// Default: 0, so a failed message is redelivered at once.
+	// Backoff is the delay after a message's first nack. It doubles with each further delivery, up to MaxBackoff. Default: 1 s.
+	// To redeliver a message at once, use [Queue.NackAfter].
 	Backoff, MaxBackoff time.Duration
 	// OnDeadLetter is "continue" or "stop". With "stop", a dead letter blocks the later messages that have the same GroupID.
 	OnDeadLetter string

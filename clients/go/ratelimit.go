@@ -15,13 +15,11 @@ type RateLimit struct {
 
 // A Rate defines a rate limit.
 type Rate struct {
-	// Limit is the number of units per Window or Period.
+	// Limit is the number of units per Window.
 	Limit  int
 	Window time.Duration
 	// Burst makes the limit a token bucket of this size, which refills continuously.
 	Burst int
-	// Period is "day" or "month", and replaces Window. It follows the calendar of TimeZone, which is UTC by default.
-	Period, TimeZone string
 }
 
 // RateLimit returns a handle for the named rate limit.
@@ -42,7 +40,6 @@ func (c *Client) RateLimits(ctx context.Context, prefix string) ([]RateLimitStat
 func (r *RateLimit) Take(ctx context.Context, cost int, wait time.Duration) (RateLimitState, error) {
 	body := omitZero(Object{
 		"limit": r.rate.Limit, "windowMs": option("Window", r.rate.Window), "burst": r.rate.Burst,
-		"period": r.rate.Period, "timeZone": r.rate.TimeZone,
 	})
 	body["cost"] = cost
 	return sendJSON[RateLimitState](ctx, r.client.requester, r.post("take", body, wait))

@@ -1,10 +1,10 @@
 package lockservice
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"sync"
@@ -20,13 +20,9 @@ const (
 	maxWait = 10 * time.Minute
 	// resendInterval is when the attempts of a longer wait are resent. The idempotency key preserves the queue position.
 	resendInterval = 9 * time.Minute
-	// retryMargin is included twice in the idempotency record's retention: the last attempt may be sent this long after the deadline, and
-	// may take this long again to reach the service.
-	retryMargin = 5 * time.Second
-	// Every server accepts an Idempotency-Retention header in this range. Without the header, a server keeps the idempotency record for at
-	// least the maximum of this range.
-	minRetention = 30 * time.Second
-	maxRetention = 600 * time.Second
+	// maxUnknownTime limits the retries of a write after an attempt with an unknown outcome. The service keeps an idempotency record for
+	// two minutes, and would apply a later retry again. The remaining 10 s allow the last retry to connect and arrive.
+	maxUnknownTime = 110 * time.Second
 	// cleanupTimeout bounds the cleanup after a cancelled call or a panic, so that a process can exit during an outage. It leaves time to
 	// fail over from one silent instance.
 	cleanupTimeout    = maxSilence + 2*time.Second
@@ -44,6 +40,8 @@ type requester struct {
 	logger         Logger
 	closed         chan struct{}
 	closeOnce      sync.Once
+	// recordClock measures the age of idempotency records. Tests replace it.
+	recordClock func() time.Duration
 
 	mu            sync.Mutex
 	nextOutageLog time.Duration
@@ -92,18 +90,12 @@ func (r *requester) sendWithKey(ctx context.Context, call call) (response, error
 	}
 	if call.needsKey {
 		call = call.with("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
-		// The key's record must outlast all attempts, including a slow upload in the last one.
-		retention := longer(minRetention, call.wait+shorter(r.retryTimeout, maxRetention)+2*retryMargin+uploadTime(call.bytes()))
-		if retention <= maxRetention {
-			call.retention = fmt.Sprint(roundUp(retention, time.Second))
-		}
 	}
 	result, err := r.retry(ctx, call)
 	if err != nil && ctx.Err() != nil && result.mayBeDuplicate && call.onAbandoned != nil {
 		call.onAbandoned(func() (response, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 			defer cancel()
-			call.retention = ""
 			return r.retry(ctx, call.withShorterWait(0))
 		})
 	}
@@ -119,22 +111,35 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 	var unknown *Error
 	// outage is why the previous attempt failed, or nil if the service was reachable.
 	var outage error
+	// problem is the failure to report.
+	var problem *Error
+	// recordExpiry is the time on recordClock after which a retry could be applied a second time.
+	recordExpiry := Forever
 	fail := func(err error) (response, error) { return response{mayBeDuplicate: unknown != nil}, err }
 	for attempts, failures := 1, 0; ; attempts++ {
 		next := call
 		if attempts > 1 && call.wait > 0 {
 			next = call.withShorterWait(longer(call.wait-(now()-start), 0))
 		}
-		if unknown == nil {
-			// An attempt with an unknown outcome may still be in a stalled proxy. Its retries therefore get the longest retention.
-			next = next.with("Idempotency-Retention", call.retention)
-		}
 		timeout := shorter(maxSilence, next.wait+longer(retryTime()-(now()-start), minAttemptTime))
+		sentAt := r.recordClock()
 		result := r.attempt(ctx, r.instances.choose(call.routingPath()), next, timeout)
-		problem := result.problem
-		if problem == nil {
+		if result.problem == nil {
 			result.mayBeDuplicate = unknown != nil
 			return result.response, nil
+		}
+		if call.endsLease && unknown != nil && errors.Is(result.problem, ErrLeaseLost) {
+			return response{mayBeDuplicate: true}, nil
+		}
+		// An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
+		if wasCutShort := result.hasTimedOut && timeout < maxSilence; !wasCutShort || outage == nil {
+			problem = result.problem
+		}
+		if result.isAmbiguous && call.needsKey && !call.isDuplicateHarmless {
+			recordExpiry = shorter(recordExpiry, sentAt+maxUnknownTime)
+			if call.wait > 0 && result.heartbeatAt != 0 {
+				recordExpiry = result.heartbeatAt + maxUnknownTime
+			}
 		}
 		if result.isAmbiguous && call.method != http.MethodGet {
 			detail := "the request may or may not have been applied: " + problem.Detail
@@ -150,27 +155,27 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 			}
 			return fail(withCause(ctx.Err(), outage))
 		}
-		if problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden {
-			// The service checks credentials before it looks up the idempotency key, so this says nothing about earlier attempts.
-			return fail(orDefault(unknown, problem))
-		}
 		if !problem.isTransient() {
+			if problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden {
+				// The service checks credentials before it looks up the idempotency key, so this says nothing about earlier attempts.
+				return fail(orDefault(unknown, problem))
+			}
 			return fail(problem)
 		}
 
 		waited += shorter(now()-result.sentAt, next.wait)
-		if result.isResendDue {
+		if result.isResendDue && r.recordClock() <= recordExpiry {
 			outage, backoff = nil, firstBackoff
 			continue
 		}
 		deadline := start + retryTime()
-		isOverQuota := problem.Status == http.StatusTooManyRequests && problem.Code != "overloaded"
+		isOverQuota := problem.Status == http.StatusTooManyRequests && problem.Code != "overloaded" && !problem.isInstanceFailure()
 		if isOverQuota && !r.retryTooMany && !call.retryTooMany && unknown == nil {
 			deadline = start + call.wait
 		}
-		retryAfter := r.retryAfter(problem, &failures)
+		retryAfter := r.retryAfter(result.problem, &failures)
 		failure := orDefault(unknown, problem)
-		if now()+retryAfter >= deadline {
+		if now()+retryAfter >= deadline || r.recordClock()+retryAfter > recordExpiry {
 			return fail(failure)
 		}
 		if call.wait > 0 {
@@ -182,8 +187,8 @@ func (r *requester) retry(ctx context.Context, call call) (response, error) {
 		if err := sleep(ctx, shorter(delay, deadline-now())); err != nil {
 			return fail(withCause(err, outage))
 		}
-		if now() > deadline+retryMargin {
-			// The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
+		if r.recordClock() > recordExpiry {
+			// The delay can last any time if the process is suspended.
 			return fail(failure)
 		}
 	}
@@ -224,6 +229,10 @@ type attemptResult struct {
 	isAmbiguous bool
 	// isResendDue is set if the client itself ended a waiting attempt in order to resend it.
 	isResendDue bool
+	// hasTimedOut is set if the client ended the attempt because the instance was silent.
+	hasTimedOut bool
+	// heartbeatAt is the time of the last heartbeat on recordClock, or 0 if there was none.
+	heartbeatAt time.Duration
 }
 
 func (r *requester) attempt(ctx context.Context, baseURL string, call call, timeout time.Duration) attemptResult {
@@ -232,25 +241,24 @@ func (r *requester) attempt(ctx context.Context, baseURL string, call call, time
 		ctx, cancel = context.WithTimeout(ctx, r.resendInterval)
 		defer cancel()
 	}
-	responseTimeout := timeout + shorter(uploadTime(call.bytes()), maxDrainTime)
-	a := newAttempt(ctx, timeout, responseTimeout)
+	a := newAttempt(ctx, timeout)
 	defer a.end()
 	result := attemptResult{response: response{sentAt: now()}}
 	if ctx.Err() != nil {
 		result.problem = a.unreachable(baseURL, ctx.Err())
 		return result
 	}
-	httpResponse, err := r.open(a, baseURL, call, responseTimeout)
+	httpResponse, err := r.open(a, baseURL, call)
 	if err == nil {
-		result.response, err = a.read(httpResponse, result.sentAt)
+		result.response, err = a.read(httpResponse, result.sentAt, func() { result.heartbeatAt = r.recordClock() })
 	}
 	switch status := result.status; {
 	case err != nil:
 		result.problem, result.isAmbiguous = a.unreachable(baseURL, err), a.mayHaveBeenSent()
-		result.isResendDue = ctx.Err() != nil
+		result.isResendDue, result.hasTimedOut = ctx.Err() != nil, a.timedOut.Load()
 	case status >= http.StatusMultipleChoices && status != http.StatusNotModified:
-		result.problem = parseProblem(result.response)
-		result.isAmbiguous = status == http.StatusBadGateway || status == http.StatusGatewayTimeout || result.problem.Code == codeInProgress
+		result.problem = parseProblem(baseURL, result.response)
+		result.isAmbiguous = result.problem.isAmbiguous()
 	}
 	if result.problem != nil && ctx.Err() == nil {
 		r.blame(a, baseURL, result.problem)
@@ -259,9 +267,9 @@ func (r *requester) attempt(ctx context.Context, baseURL string, call call, time
 }
 
 // open sends a request with the current credential. After a 401, it resends the request once if the credential has changed.
-func (r *requester) open(a *attempt, baseURL string, call call, timeout time.Duration) (*http.Response, error) {
+func (r *requester) open(a *attempt, baseURL string, call call) (*http.Response, error) {
 	send := func(c credential) (*http.Response, error) {
-		request, err := a.newRequest(call.method, baseURL+call.path, call.bytes(), timeout)
+		request, err := http.NewRequestWithContext(a.ctx, call.method, baseURL+call.path, bytes.NewReader(call.bytes()))
 		if err != nil {
 			return nil, err
 		}
@@ -270,7 +278,7 @@ func (r *requester) open(a *attempt, baseURL string, call call, timeout time.Dur
 			request.Header.Set(name, value)
 		}
 		if key, ok := request.Header["Idempotency-Key"]; ok {
-			// If net/http recognizes this header, it resends the request by itself after a broken connection, with the short retention.
+			// If net/http recognizes this header, it resends the request by itself after a broken connection, and hides that attempt.
 			delete(request.Header, "Idempotency-Key")
 			request.Header["idempotency-key"] = key
 		}

@@ -14,7 +14,7 @@ import (
 	"example.com/lockservice/lockservice/clients/go"
 )
 
-// scripted starts a server that responds with the given statuses in order, and then with a counter.
+// scripted starts a server that responds with the given statuses and problem details in order, and then with a counter.
 func scripted(t *testing.T, retryAfter string, statuses ...int) (url string, requests *[]*http.Request) {
 	requests = new([]*http.Request)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -23,9 +23,10 @@ func scripted(t *testing.T, retryAfter string, statuses ...int) (url string, req
 		if len(*requests) <= len(statuses) {
 			status = statuses[len(*requests)-1]
 			w.Header().Set("Retry-After", retryAfter)
+			w.Header().Set("Content-Type", "application/problem+json")
 		}
 		w.WriteHeader(status)
-		_, _ = w.Write([]byte(`{"value":1}`))
+		_, _ = w.Write([]byte(`{"value":1,"code":"scripted"}`))
 	}))
 	t.Cleanup(server.Close)
 	return server.URL, requests

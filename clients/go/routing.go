@@ -80,7 +80,7 @@ func (in *instances) expectResponse(baseURL string, dueAt time.Duration) (done f
 func routedResource(path string) string {
 	path, _, _ = strings.Cut(path, "?")
 	segments := strings.Split(path, "/")
-	if len(segments) < 4 || segments[2] == "leases" || segments[2] == "multilocks" {
+	if len(segments) < 4 || segments[2] == "leases" {
 		return ""
 	}
 	name, err := url.PathUnescape(segments[3])

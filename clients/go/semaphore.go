@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Semaphore grants a limited number of permits. A pool is a semaphore whose permits have names; see [Lease.Members].
+// A Semaphore grants a limited number of permits.
 type Semaphore struct{ resource }
 
 // Semaphore returns a handle for the named semaphore.
@@ -62,11 +62,6 @@ func (s *Semaphore) Set(ctx context.Context, limit int) (SemaphoreState, error) 
 	return sendJSON[SemaphoreState](ctx, s.client.requester, s.put(Object{"limit": limit}))
 }
 
-// SetMembers creates a permanent pool or changes its members.
-func (s *Semaphore) SetMembers(ctx context.Context, members ...string) (SemaphoreState, error) {
-	return sendJSON[SemaphoreState](ctx, s.client.requester, s.put(Object{"members": members}))
-}
-
 // Remove deletes the semaphore, and fails if it is in use.
 func (s *Semaphore) Remove(ctx context.Context, reason string) error {
 	return s.remove(ctx, "reason", reason)
@@ -92,15 +87,12 @@ type SemaphoreState struct {
 	// Waiters is empty in the results of [Client.Semaphores].
 	Waiters     []PermitWaiter `json:"waiters"`
 	QueueLength int            `json:"queueLength"`
-	// Members names the permits of a pool.
-	Members []string `json:"members"`
 }
 
 // PermitHolder describes a holder of permits.
 type PermitHolder struct {
 	Owner        string            `json:"owner"`
 	Permits      int               `json:"permits"`
-	Members      []string          `json:"members"`
 	FencingToken int64             `json:"fencingToken"`
 	AcquiredAt   time.Time         `json:"acquiredAt"`
 	RemainingMs  int64             `json:"remainingMs"`

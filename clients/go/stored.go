@@ -16,8 +16,6 @@ type StoredMessage struct {
 	Priority      int             `json:"priority"`
 	DeliveryCount int             `json:"deliveryCount"`
 	EnqueuedAt    time.Time       `json:"enqueuedAt"`
-	// ScheduledAt is the time of the run that enqueued the message, or nil if no schedule did.
-	ScheduledAt *time.Time `json:"scheduledAt"`
 }
 
 // Messages lists the messages in the state "ready", "delayed", "leased" or "dead", or all messages if state is empty.

@@ -17,14 +17,8 @@ import (
 	"time"
 )
 
-const (
-	// maxSilence ends an attempt or a stream. A healthy instance sends a response or a heartbeat within 3 s.
-	maxSilence = 8 * time.Second
-	// A write completes when the data is in the socket buffer, not when it has arrived. The client cannot observe how the buffers drain,
-	// so it assumes this rate in bytes per second, for at most maxDrainTime.
-	minUploadRate = 32 * 1024
-	maxDrainTime  = 15 * time.Second
-)
+// maxSilence ends an attempt or a stream. A healthy instance sends a response or a heartbeat within 3 s.
+const maxSilence = 8 * time.Second
 
 func newHTTPClient(config *tls.Config) *http.Client {
 	return adaptHTTPClient(http.Client{Transport: &http.Transport{
@@ -69,19 +63,19 @@ type attempt struct {
 }
 
 // newAttempt starts the timer. The caller must call end.
-func newAttempt(parent context.Context, connectTimeout, responseTimeout time.Duration) *attempt {
+func newAttempt(parent context.Context, timeout time.Duration) *attempt {
 	a := &attempt{}
 	a.ctx, a.cancel = context.WithCancel(httptrace.WithClientTrace(parent, &httptrace.ClientTrace{
 		GetConn: func(string) {
 			a.dialed.Store(true)
-			a.timer.Reset(connectTimeout)
+			a.timer.Reset(timeout)
 		},
 		GotConn: func(httptrace.GotConnInfo) {
 			a.connected.Store(true)
-			a.timer.Reset(responseTimeout)
+			a.timer.Reset(timeout)
 		},
 	}))
-	a.timer = time.AfterFunc(responseTimeout, func() {
+	a.timer = time.AfterFunc(timeout, func() {
 		a.timedOut.Store(true)
 		a.cancel()
 	})
@@ -98,22 +92,17 @@ func (a *attempt) mayHaveBeenSent() bool {
 	return !a.lacksCredential && (a.connected.Load() || !a.dialed.Load())
 }
 
-// newRequest returns a request whose upload restarts the timer as it progresses.
-func (a *attempt) newRequest(method, target string, body []byte, timeout time.Duration) (*http.Request, error) {
-	request, err := http.NewRequestWithContext(a.ctx, method, target, bytes.NewReader(body))
-	if err == nil && len(body) > minUploadRate {
-		request.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(a.track(bytes.NewReader(body), timeout)), nil }
-		request.Body, err = request.GetBody()
-	}
-	return request, err
-}
-
 // read reads a whole response. A heartbeat response consists of empty lines, a line with the real status and headers, and the real body.
-func (a *attempt) read(from *http.Response, sentAt time.Duration) (response, error) {
+func (a *attempt) read(from *http.Response, sentAt time.Duration, onHeartbeat func()) (response, error) {
 	defer from.Body.Close()
-	body, err := io.ReadAll(a.track(from.Body, maxSilence))
+	reader := a.track(from.Body)
+	hasHeartbeats := from.StatusCode == http.StatusAccepted && strings.Contains(from.Header.Get("Preference-Applied"), "heartbeat")
+	if hasHeartbeats {
+		reader = trackedReader{reader, onHeartbeat}
+	}
+	body, err := io.ReadAll(reader)
 	result := response{sentAt: sentAt, status: from.StatusCode, header: from.Header, body: body}
-	if err != nil || from.StatusCode != http.StatusAccepted || !strings.Contains(from.Header.Get("Preference-Applied"), "heartbeat") {
+	if err != nil || !hasHeartbeats {
 		return result, err
 	}
 	var head struct {
@@ -132,8 +121,8 @@ func (a *attempt) read(from *http.Response, sentAt time.Duration) (response, err
 }
 
 // track returns a reader that restarts the timer on every read.
-func (a *attempt) track(reader io.Reader, timeout time.Duration) io.Reader {
-	return trackedReader{reader, func() { a.timer.Reset(timeout) }}
+func (a *attempt) track(reader io.Reader) io.Reader {
+	return trackedReader{reader, func() { a.timer.Reset(maxSilence) }}
 }
 
 // unreachable describes a failure without the request's URL, whose query may contain a lease id.
@@ -155,9 +144,4 @@ type trackedReader struct {
 func (r trackedReader) Read(buffer []byte) (int, error) {
 	r.onRead()
 	return r.reader.Read(buffer)
-}
-
-// uploadTime is how long a body takes at minUploadRate, rounded down to seconds.
-func uploadTime(body []byte) time.Duration {
-	return time.Duration(len(body)/minUploadRate) * time.Second
 }

@@ -2,7 +2,6 @@ package lockservice_test
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -55,22 +54,6 @@ func TestSlowButSteadyDownloadDoesNotTimeOut(t *testing.T) {
 	})
 	if value := must(connect(url).Config("n").Get(ctx))(t); len(value.Body) != 90 {
 		t.Errorf("Received %d bytes.", len(value.Body))
-	}
-}
-
-func TestUploadOf16MiBAt20MbitDoesNotTimeOut(t *testing.T) {
-	t.Parallel()
-	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		var size int64
-		for err := error(nil); err == nil; time.Sleep(100 * time.Millisecond) {
-			var count int64
-			count, err = io.CopyN(io.Discard, r.Body, 250_000)
-			size += count
-		}
-		fmt.Fprintf(w, `{"size":%d}`, size)
-	})
-	if state := must(connect(url).Config("n").Put(ctx, make([]byte, 16<<20)))(t); state.Size != 16<<20 {
-		t.Errorf("The server received %d bytes.", state.Size)
 	}
 }
 

@@ -62,12 +62,10 @@ func TestWaitsRetryThroughOutageAnd429AndLogIt(t *testing.T) {
 		"LockWithWait": func(c client) error {
 			return errorOf(c.Lock("n").Acquire(ctx, &lockservice.LockOptions{Wait: timeout}))
 		},
-		"Multilock": func(c client) error { return errorOf(c.Multilock("n").Acquire(ctx)) },
 		"Semaphore": func(c client) error { return errorOf(c.Semaphore("n").Acquire(ctx)) },
 		"RunWhileLeader": func(c client) error {
 			return c.Election("n").RunWhileLeader(ctx, func(context.Context, *lockservice.Lease) error { return nil })
 		},
-		"Barrier":   func(c client) error { return errorOf(c.Barrier("n").Arrive(ctx, "a", 2)) },
 		"Counter":   func(c client) error { return errorOf(c.Counter("n").WaitForAtLeast(ctx, 1, forever)) },
 		"RateLimit": func(c client) error { return errorOf(c.RateLimit("n", lockservice.Rate{}).Take(ctx, 1, forever)) },
 		"Dequeue": func(c client) error {

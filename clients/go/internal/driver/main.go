@@ -15,10 +15,10 @@ import (
 
 // A step has the fields of all kinds of steps.
 type step struct {
-	Do, Name, Key, KeyFile, Owner, Prefix, ETag, Successor string
+	Do, Name, Key, KeyFile, Owner, Prefix, ETag            string
 	URLs                                                   []string
 	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
-	LeaseMs, BusyMs, RetryDelayMs, By, FencingToken        int64
+	LeaseMs, BusyMs, RetryDelayMs, By                      int64
 	Permits, Limit, Count, Fail, Concurrency               int
 	RetryTooManyRequests, WaitForever                      bool
 	Value, Body                                            json.RawMessage
@@ -37,7 +37,7 @@ var errorNames = map[error]string{
 	ErrNoPermits:             "NoPermits",
 	ErrNotElected:            "NotElected",
 	ErrRateLimited:           "RateLimited",
-	ErrStaleToken:            "StaleToken",
+	ErrAlreadyRan:            "AlreadyRan",
 	ErrNotFound:              "NotFound",
 	ErrPreconditionFailed:    "PreconditionFailed",
 	ErrUnauthorized:          "Unauthorized",
@@ -60,7 +60,10 @@ func main() {
 		cancel()
 		var problem *Error
 		if errors.As(err, &problem) {
-			result = Object{"error": errorNames[problem.Unwrap()], "code": problem.Code, "retryAfterMs": problem.RetryAfter.Milliseconds()}
+			result = Object{
+				"error": errorNames[problem.Unwrap()], "code": problem.Code, "message": err.Error(),
+				"retryAfterMs": problem.RetryAfter.Milliseconds(),
+			}
 		} else if err != nil {
 			result = Object{"error": errorNames[err], "message": err.Error()}
 		}
@@ -95,7 +98,7 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		// The only errors say that the lease had already ended, which the step "lease" reports.
 		_ = leases[s.Name].Release()
 	case "resign":
-		err = client.Election(s.Name).Resign(ctx, leases[s.Name], s.Successor)
+		err = client.Election(s.Name).Resign(ctx, leases[s.Name])
 	case "transact":
 		return client.Transact(ctx, Transaction{Then: []Object{{"release": Object{"leaseId": leases[s.Name].ID()}}}})
 	case "increment":
@@ -110,12 +113,15 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		return Object{"value": json.RawMessage(value.Body), "etag": value.ETag}, err
 	case "enqueue":
 		_, err = client.Queue(s.Name).Enqueue(ctx, s.Body)
+	case "ack":
+		var messages []*Message
+		if messages, err = client.Queue(s.Name).Dequeue(ctx); err == nil {
+			err = client.Queue(s.Name).Ack(ctx, messages...)
+		}
 	case "work":
 		return s.consume(ctx)
 	case "take":
 		return client.RateLimit(s.Name, Rate{Limit: s.Limit, Window: ms(s.WindowMs)}).Take(ctx, 1, ms(s.WaitMs))
-	case "pass":
-		return client.Fence(s.Name).Pass(ctx, s.FencingToken)
 	case "locks":
 		locks, err := client.Locks(ctx, s.Prefix)
 		names := make([]string, len(locks))
