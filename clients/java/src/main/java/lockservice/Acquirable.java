@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.Nullable;
 
 /**
- * A resource that is held through a {@link Lease}: a lock, several locks, or the permits of a semaphore. Waiters are served in order.
+ * A resource that is held through a {@link Lease}: a lock, or the permits of a semaphore. Waiters are served in order.
  *
  * <p>A waiting call retries through outages. Interrupting its thread, or cancelling its future, leaves the queue of waiters, and a grant
  * that arrives at the same moment is released. The {@code with} methods return a changed copy of the handle.
@@ -19,8 +19,8 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
     final Fields fields;
     final boolean autoRenew;
 
-    Acquirable(LockServiceClient client, String kind, String name, String path, Fields fields, boolean autoRenew) {
-        super(client, kind, name, path);
+    Acquirable(LockServiceClient client, String kind, String name, Fields fields, boolean autoRenew) {
+        super(client, kind, name);
         this.fields = fields;
         this.autoRenew = autoRenew;
     }
@@ -59,6 +59,7 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
      * Waits until the resource is granted. If the service is unavailable, the call can outlast the wait by the client's retry timeout.
      *
      * @throws LockHeldException if the wait for a lock elapses
+     * @throws AlreadyRanException if the lock has a minimum hold time, and another client has run the job
      * @throws NoPermitsException if the wait for permits elapses
      */
     public final Lease acquire(Duration wait) throws InterruptedException {
@@ -70,11 +71,11 @@ public abstract class Acquirable<S extends Acquirable<S>> extends Resource {
         return Requester.unchecked(() -> tryAcquire(Duration.ZERO));
     }
 
-    /** Like {@link #acquire(Duration)}, but returns an empty result if the wait elapses. */
+    /** Like {@link #acquire(Duration)}, but returns an empty result if the wait elapses or the job has already run. */
     public final Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
         try {
             return Optional.of(acquire(wait));
-        } catch (LockHeldException | NoPermitsException e) {
+        } catch (LockHeldException | AlreadyRanException | NoPermitsException e) {
             return Optional.empty();
         }
     }

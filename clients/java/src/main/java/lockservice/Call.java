@@ -32,6 +32,12 @@ final class Call {
 
     boolean needsKey;
 
+    /** Whether the call may be retried after the service has dropped the record of its key. */
+    boolean isDuplicateHarmless;
+
+    /** Whether the call only ends leases. The service keeps no record of it, so the retry of an applied attempt gets a 410. */
+    boolean endsLease;
+
     /** Whether the call gives something back. Such a call is retried after status 429, and still works after the client was closed. */
     boolean isCleanup;
 
@@ -65,6 +71,20 @@ final class Call {
     static Call idempotent(String path, Fields fields) {
         Call call = post(path, fields);
         call.needsKey = false;
+        return call;
+    }
+
+    /** Creates a call that requests a lease or waits on behalf of one. A duplicate grant does no harm, because it expires. */
+    static Call leaseRequest(String path, Fields fields) {
+        Call call = post(path, fields);
+        call.isDuplicateHarmless = true;
+        return call;
+    }
+
+    /** Creates a release, a resignation, an ack or a nack. */
+    static Call endLease(String path, Fields fields) {
+        Call call = idempotent(path, fields).cleanup();
+        call.endsLease = true;
         return call;
     }
 

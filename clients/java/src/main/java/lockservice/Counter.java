@@ -2,6 +2,7 @@ package lockservice;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.Nullable;
 
@@ -13,8 +14,9 @@ public final class Counter extends Resource {
      * A counter's value.
      *
      * @param version increases with every change
+     * @param expiresInMs the time until the counter expires, or null if it has no TTL
      */
-    public record State(String name, long value, long version, Instant modifiedAt) {}
+    public record State(String name, long value, long version, Instant modifiedAt, @Nullable Long expiresInMs) {}
 
     Counter(LockServiceClient client, String name, Fields fields) {
         super(client, "counters", name);
@@ -29,6 +31,14 @@ public final class Counter extends Resource {
     /** Sets the value from which an increment starts if the counter does not exist yet. The default is 0. */
     public Counter withInitial(long initial) {
         return new Counter(client, name(), fields.with("initial", initial));
+    }
+
+    /**
+     * Makes the counter expire after this time, from 1 ms to 400 days. An increment sets the TTL only if it creates the counter.
+     * {@link #set} and {@link #setIf} replace the TTL, so they remove it if the handle has none.
+     */
+    public Counter withTtl(Duration ttl) {
+        return new Counter(client, name(), fields.with("ttlMs", Objects.requireNonNull(ttl, "ttl")));
     }
 
     /** Adds 1, as {@link #increment(long)} does. */
@@ -52,12 +62,12 @@ public final class Counter extends Resource {
 
     /** Sets the value, and creates the counter if necessary. */
     public State set(long value) {
-        return requester.send(replace(Fields.of("value", value))).as(State.class);
+        return requester.send(setCall(value)).as(State.class);
     }
 
     /** Sets the value if the counter still has the given version, and otherwise throws {@link PreconditionFailedException}. */
     public State setIf(long version, long value) {
-        return requester.send(replace(Fields.of("value", value)).header("If-Match", "\"" + version + "\"")).as(State.class);
+        return requester.send(setCall(value).header("If-Match", "\"" + version + "\"")).as(State.class);
     }
 
     /** Waits until the counter is at least the value, and throws {@link CounterOutOfRangeException} if the wait elapses first. */
@@ -83,5 +93,9 @@ public final class Counter extends Resource {
     /** Deletes the counter. The reason goes to the audit log. */
     public void remove(@Nullable String reason) {
         requester.send(delete(reason));
+    }
+
+    private Call setCall(long value) {
+        return replace(Fields.of("value", value).with("ttlMs", fields.json().get("ttlMs")));
     }
 }

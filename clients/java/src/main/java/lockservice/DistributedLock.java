@@ -37,7 +37,7 @@ public final class DistributedLock extends Acquirable<DistributedLock> {
     public record Waiter(int position, String owner, LockMode mode, long waitingMs) {}
 
     DistributedLock(LockServiceClient client, String name, Fields fields, boolean autoRenew) {
-        super(client, "locks", name, "/v1/locks/" + Call.segment(name), fields, autoRenew);
+        super(client, "locks", name, fields, autoRenew);
     }
 
     @Override
@@ -58,6 +58,8 @@ public final class DistributedLock extends Acquirable<DistributedLock> {
     /**
      * Keeps the lock unavailable for this long after the grant, up to 31 days, even if it is released earlier. A job that several
      * processes start at about the same time then runs once. {@link Lease#reopen}, an expiry and a force-release end that time.
+     * A request with a minimum hold time waits only for a run that is still in progress, and fails with {@link AlreadyRanException} once
+     * that run has ended normally.
      */
     public DistributedLock withMinHold(Duration minHold) {
         return copy(fields.with("minHoldMs", minHold.isZero() ? null : minHold), autoRenew);

@@ -93,7 +93,7 @@ public final class DistributedQueue<T> extends Resource {
         long start = Clock.now();
         long ttl = MILLISECONDS.toNanos(lease.toMillis());
         Consumer<Response> giveBack = late -> giveBack(toMessages(late, start, ttl));
-        Call call = post("dequeue", Fields.of("max", max).with("leaseMs", lease).with("owner", client.owner()))
+        Call call = Call.leaseRequest(path + "/dequeue", Fields.of("max", max).with("leaseMs", lease).with("owner", client.owner()))
                 .waiting(Clock.nanos(wait))
                 .undoneBy(giveBack);
         client.leases.activity.begin();
@@ -193,8 +193,10 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Sends an ack or nack regardless of interrupts. */
     void settle(String operation, Fields fields, List<LeaseState> leases, long retryLimit) {
-        Call call = post(operation, fields.with("leaseIds", leases.stream().map(lease -> lease.id).toList()));
-        if (!client.leases.sendCleanup(call.cleanup().retryingAtMost(retryLimit)).field("lost").isEmpty()) {
+        Call call = Call.endLease(path + "/" + operation, fields.with("leaseIds", leases.stream().map(lease -> lease.id).toList()));
+        Response response = client.leases.sendCleanup(call.retryingAtMost(retryLimit));
+        // After a retry, "lost" may only mean that the first attempt has settled the messages.
+        if (!response.mayBeDuplicate() && !response.field("lost").isEmpty()) {
             throw Problem.local("lease-lost", "The lease on a message of " + this + " had ended.").toException(null);
         }
     }

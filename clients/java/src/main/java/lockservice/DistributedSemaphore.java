@@ -5,20 +5,16 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jetbrains.annotations.Nullable;
 
-/** A limited number of permits. A pool is a semaphore whose permits have names; see {@link Lease#members}. */
+/** A limited number of permits. */
 public final class DistributedSemaphore extends Acquirable<DistributedSemaphore> {
-    /**
-     * A semaphore's limit and holders.
-     *
-     * @param members the names of the permits, or null unless the semaphore is a pool
-     */
-    public record State(String name, int limit, int available, @Nullable List<String> members, List<Holder> holders, int queueLength) {}
+    /** A semaphore's limit and holders. */
+    public record State(String name, int limit, int available, List<Holder> holders, int queueLength) {}
 
     /** A holder of permits. */
     public record Holder(String owner, int permits, long fencingToken, Instant acquiredAt, long remainingMs) {}
 
     DistributedSemaphore(LockServiceClient client, String name, Fields fields, boolean autoRenew) {
-        super(client, "semaphores", name, "/v1/semaphores/" + Call.segment(name), fields, autoRenew);
+        super(client, "semaphores", name, fields, autoRenew);
     }
 
     @Override
@@ -39,11 +35,6 @@ public final class DistributedSemaphore extends Acquirable<DistributedSemaphore>
     /** Creates a permanent semaphore or changes its limit. */
     public State setLimit(int limit) {
         return requester.send(replace(Fields.of("limit", limit))).as(State.class);
-    }
-
-    /** Creates a permanent pool or changes its members. */
-    public State setMembers(List<String> members) {
-        return requester.send(replace(Fields.of("members", members))).as(State.class);
     }
 
     /** Returns the limit and the holders, or throws {@link NotFoundException}. */

@@ -93,9 +93,13 @@ public final class Election extends Resource {
         Requester.unchecked(() -> leadership.sendAsHolder(call));
     }
 
-    /** Gives up leadership. It passes to the successor if that candidate is waiting, and otherwise to the first waiting candidate. */
-    public void resign(Lease leadership, @Nullable String successor) {
-        leadership.releaseWith(post("resign", leadership.withId(Fields.of("successor", successor))));
+    /**
+     * Gives up leadership, as {@link Lease#release} does, but throws unless the service confirms it.
+     *
+     * @throws LeaseLostException if this client was no longer the leader
+     */
+    public void resign(Lease leadership) {
+        leadership.releaseWith(Call.endLease(path + "/resign", leadership.withId(Fields.NONE)));
     }
 
     /** Returns the leader and the candidates. */

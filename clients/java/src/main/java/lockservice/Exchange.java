@@ -15,13 +15,12 @@ import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.net.http.HttpTimeoutException;
-import java.util.Arrays;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.jetbrains.annotations.Nullable;
 
@@ -36,8 +35,6 @@ final class Exchange implements AutoCloseable {
     /** Ends an attempt or a stream. A healthy instance sends a response or a heartbeat within 3 s. */
     static final long MAX_SILENCE = SECONDS.toNanos(8);
 
-    private static final int CHUNK_SIZE = 16 * 1024;
-
     /** The limit for received data that the caller has not taken yet. */
     private static final int MAX_BUFFERED = 64 * 1024 * 1024;
 
@@ -46,6 +43,9 @@ final class Exchange implements AutoCloseable {
         STARTED,
         PREVENTED
     }
+
+    /** When the exchange began, on {@link Requester#recordClock}. */
+    final long startedAt;
 
     private final Requester requester;
     private final String baseUrl;
@@ -63,12 +63,13 @@ final class Exchange implements AutoCloseable {
     private volatile Connections.@Nullable Route route;
     private volatile @Nullable ResponseInfo head;
     private volatile @Nullable Throwable failure;
+    private volatile @Nullable Long heartbeatAt;
     private volatile boolean isComplete;
 
     /**
      * Starts the exchange.
      *
-     * @param responseTimeout the time from the last progress of the upload to the response's headers
+     * @param responseTimeout the time from the start of the upload to the response's headers
      */
     Exchange(Requester requester, String baseUrl, Call.Request request, long responseTimeout, CloseSignal signal) {
         this.requester = requester;
@@ -76,6 +77,7 @@ final class Exchange implements AutoCloseable {
         this.request = request;
         this.responseTimeout = responseTimeout;
         closeSignal = signal;
+        startedAt = requester.recordClock.getAsLong();
         deadline = sentAt + responseTimeout;
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(baseUrl + request.target())).method(request.method(), publisher());
         request.headers().forEach(builder::header);
@@ -100,7 +102,7 @@ final class Exchange implements AutoCloseable {
 
     /** Reads this exchange's error response, and records it if it is evidence against the instance. */
     Problem rejectedWith(Response response) {
-        Problem problem = Problem.of(response);
+        Problem problem = Problem.of(baseUrl, response);
         if (problem.isInstanceFailure()) {
             requester.instances.fail(baseUrl);
         }
@@ -126,6 +128,11 @@ final class Exchange implements AutoCloseable {
     /** Returns the credentials that were sent. There are none until the request has been sent. */
     Credentials.@Nullable Identity identity() {
         return identity;
+    }
+
+    /** Returns the time of the last heartbeat on {@link Requester#recordClock}, or null if there was none. */
+    @Nullable Long heartbeatAt() {
+        return heartbeatAt;
     }
 
     /** Returns false only if the service cannot have received the whole request. Call it after {@link #close}. */
@@ -187,17 +194,17 @@ final class Exchange implements AutoCloseable {
         progress.release();
     }
 
-    /** The HTTP client asks for the next chunk when it has written the previous one, which shows that the upload is progressing. */
+    /** The HTTP client asks for the body only once it has a connection. Until then, the request cannot have been applied. */
     private BodyPublisher publisher() {
         byte[] body = request.body();
         if (body.length == 0) {
             return BodyPublishers.noBody();
         }
-        Iterable<byte[]> chunks = () -> IntStream.iterate(0, start -> start < body.length, start -> start + CHUNK_SIZE)
-                .mapToObj(start -> {
+        Iterable<byte[]> chunks = () -> Stream.of(body)
+                .map(chunk -> {
                     startUpload();
                     deadline = Clock.now() + responseTimeout;
-                    return Arrays.copyOfRange(body, start, Math.min(body.length, start + CHUNK_SIZE));
+                    return chunk;
                 })
                 .iterator();
         return BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(chunks), body.length);
@@ -219,6 +226,9 @@ final class Exchange implements AutoCloseable {
 
     private void onData(byte[] data) {
         deadline = Clock.now() + MAX_SILENCE;
+        if (Response.hasHeartbeats(head.statusCode(), head.headers())) {
+            heartbeatAt = requester.recordClock.getAsLong();
+        }
         if (received.size() > MAX_BUFFERED) {
             failure = new IOException("More than 64 MiB of the response are unread.");
         } else if (failure == null) {

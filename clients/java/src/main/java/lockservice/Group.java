@@ -67,7 +67,7 @@ public final class Group extends Resource {
 
     /** Returns the member's first assignment. All members must pass the same total number of partitions. */
     public Assignment assignment(Lease membership, int partitions) {
-        Call call = post("assignment", membership.withId(Fields.of("partitions", partitions)));
+        Call call = Call.leaseRequest(path + "/assignment", membership.withId(Fields.of("partitions", partitions)));
         return Requester.unchecked(() -> membership.sendAsHolder(call)).as(Assignment.class);
     }
 
@@ -78,7 +78,8 @@ public final class Group extends Resource {
     public Assignment nextAssignment(Lease membership, Assignment previous, List<Partition> released, Duration wait)
             throws InterruptedException {
         Fields request = Fields.of("partitions", previous.partitions()).with("after", previous.generation()).with("released", released);
-        return membership.sendAsHolder(post("assignment", membership.withId(request)).waiting(Clock.nanos(wait))).as(Assignment.class);
+        Call call = Call.leaseRequest(path + "/assignment", membership.withId(request)).waiting(Clock.nanos(wait));
+        return membership.sendAsHolder(call).as(Assignment.class);
     }
 
     /** Returns the members. */

@@ -26,7 +26,6 @@ public final class Lease implements AutoCloseable {
 
     private final Leases leases;
     private final Resource resource;
-    private final List<String> members;
     private final boolean hasMinHold;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -53,11 +52,10 @@ public final class Lease implements AutoCloseable {
         void run(Lease lease) throws E, InterruptedException;
     }
 
-    Lease(Leases leases, Resource resource, LeaseState state, List<String> members, boolean hasMinHold) {
+    Lease(Leases leases, Resource resource, LeaseState state, boolean hasMinHold) {
         this.leases = leases;
         this.resource = resource;
         this.state = state;
-        this.members = List.copyOf(members);
         this.hasMinHold = hasMinHold;
     }
 
@@ -72,11 +70,6 @@ public final class Lease implements AutoCloseable {
      */
     public long fencingToken() {
         return state.fencingToken;
-    }
-
-    /** Returns the names of the held permits if the semaphore is a pool, and otherwise an empty list. */
-    public List<String> members() {
-        return members;
     }
 
     /** Returns whether the lease is held. It reads the clock and sends no request, so it is correct even right after a pause. */
@@ -198,7 +191,7 @@ public final class Lease implements AutoCloseable {
         if (!(resource instanceof DistributedLock)) {
             throw new UnsupportedOperationException("Only a lock can be reopened, but this is a lease on " + resource + ".");
         }
-        releaseWith(resource.post("release", withId(Fields.of("reopen", true))));
+        releaseWith(Call.endLease(resource.path + "/release", withId(Fields.of("reopen", true))));
     }
 
     /**

@@ -36,7 +36,7 @@ final class Leases {
     private final Map<String, Lease> held = new ConcurrentHashMap<>();
 
     /** The fields that all responses with a lease have. */
-    record Grant(@Nullable String leaseId, long fencingToken, long ttlMs, long waitedMs, @Nullable List<String> members) {
+    record Grant(@Nullable String leaseId, long fencingToken, long ttlMs, long waitedMs) {
         long countedFrom(Response response) {
             return response.sentAt() + MILLISECONDS.toNanos(waitedMs);
         }
@@ -67,7 +67,7 @@ final class Leases {
         activity.begin();
         try {
             for (long remaining = wait; ; remaining = Math.max(end - Clock.now(), Math.min(wait, 1))) {
-                Call call = Call.post(path, fields).waiting(remaining).undoneBy(late -> {
+                Call call = Call.leaseRequest(path, fields).waiting(remaining).undoneBy(late -> {
                     Lease unwanted = toLease(resource, late, hasMinHold);
                     if (unwanted != null) {
                         unwanted.discard();
@@ -119,10 +119,7 @@ final class Leases {
      */
     void release(List<LeaseState> leases, String route, long retryLimit) {
         long remaining = leases.stream().mapToLong(LeaseState::remaining).max().orElse(0);
-        Call call = Call.idempotent("/v1/leases/release", idsOf(leases))
-                .routedLike(route)
-                .cleanup()
-                .retryingAtMost(Math.min(remaining, retryLimit));
+        Call call = Call.endLease("/v1/leases/release", idsOf(leases)).routedLike(route).retryingAtMost(Math.min(remaining, retryLimit));
         try {
             Response response = sendCleanup(call);
             // After a retry, "lost" may only mean that the first attempt has released the leases.
@@ -191,7 +188,7 @@ final class Leases {
         }
         LeaseState state =
                 new LeaseState(grant.leaseId(), resource.toString(), grant.fencingToken(), grant.countedFrom(response), grant.ttl());
-        return new Lease(this, resource, state, grant.members() == null ? List.of() : grant.members(), hasMinHold);
+        return new Lease(this, resource, state, hasMinHold);
     }
 
     /** Starts tracking a lease. Returns false, and releases the lease, if it has almost expired or the client was closed meanwhile. */

@@ -3,7 +3,6 @@ package lockservice;
 import com.fasterxml.jackson.core.type.TypeReference;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -85,34 +84,10 @@ public final class LockServiceClient implements AutoCloseable {
         return new Election(this, name, Fields.of("candidate", owner), BackgroundTask.DEFAULT_SHUTDOWN_TIMEOUT);
     }
 
-    /** Returns a handle that acquires all the named locks exclusively. */
-    public MultiLock multiLock(String... names) {
-        Map<String, LockMode> modes = new LinkedHashMap<>();
-        List.of(names).forEach(name -> modes.put(name, LockMode.EXCLUSIVE));
-        return multiLock(modes);
-    }
-
-    /** Returns a handle that acquires all the named locks, each in its mode. */
-    public MultiLock multiLock(Map<String, LockMode> modes) {
-        return MultiLock.of(this, modes);
-    }
-
     /** Returns a handle for the named group. */
     @ApiStatus.Experimental
     public Group group(String name) {
         return new Group(this, name, Fields.of("member", owner));
-    }
-
-    /** Returns a handle for the named barrier. */
-    @ApiStatus.Experimental
-    public Barrier barrier(String name) {
-        return new Barrier(this, name);
-    }
-
-    /** Returns a handle for the named schedule. */
-    @ApiStatus.Experimental
-    public Schedule schedule(String name) {
-        return new Schedule(this, name);
     }
 
     /** Returns a handle for the named rate limit, which allows {@code limit} units per window. */
@@ -125,12 +100,6 @@ public final class LockServiceClient implements AutoCloseable {
     @ApiStatus.Experimental
     public Config config(String key) {
         return new Config(this, key);
-    }
-
-    /** Returns a handle for the fence of the named resource. */
-    @ApiStatus.Experimental
-    public Fence fence(String name) {
-        return new Fence(this, name);
     }
 
     /** Returns a handle for the cache key. */
@@ -168,12 +137,6 @@ public final class LockServiceClient implements AutoCloseable {
     @ApiStatus.Experimental
     public List<Group.State> groups(String prefix) {
         return list("groups", prefix, Group.State.class);
-    }
-
-    /** Lists the schedules whose names start with the prefix. */
-    @ApiStatus.Experimental
-    public List<Schedule.State> schedules(String prefix) {
-        return list("schedules", prefix, Schedule.State.class);
     }
 
     /** Lists the configuration keys that start with the prefix. */

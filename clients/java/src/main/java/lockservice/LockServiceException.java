@@ -18,7 +18,7 @@ public class LockServiceException extends RuntimeException {
 
     /**
      * Returns the service's stable error code, such as {@code lock-held}. The client adds {@code unreachable}, {@code interrupted},
-     * {@code client-closed}, and {@code http-NNN} for a response that is not from the service.
+     * {@code client-closed}, and {@code http-200} for a successful response that is not from the service.
      */
     public String code() {
         return problem.code();

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jetbrains.annotations.Nullable;
 
 /**
@@ -14,9 +13,6 @@ import org.jetbrains.annotations.Nullable;
  * @param <T> the type of the body
  */
 public final class Message<T> {
-    /** The first delay after a failure in a queue that has no backoff. The service doubles it with each further failure. */
-    private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(1);
-
     /** The service stores at most this many characters of a reason. */
     private static final int MAX_REASON_LENGTH = 1000;
 
@@ -26,14 +22,7 @@ public final class Message<T> {
     private final Delivery delivery;
     private volatile @Nullable T body;
 
-    record Delivery(
-            String messageId,
-            String leaseId,
-            JsonNode body,
-            int priority,
-            int deliveryCount,
-            Instant enqueuedAt,
-            @Nullable Instant scheduledAt) {}
+    record Delivery(String messageId, String leaseId, JsonNode body, int priority, int deliveryCount, Instant enqueuedAt) {}
 
     Message(DistributedQueue<T> queue, Delivery delivery, long leasedAt, long ttl) {
         this.queue = queue;
@@ -75,11 +64,6 @@ public final class Message<T> {
         return delivery.enqueuedAt();
     }
 
-    /** Returns the time of the run that enqueued the message, if a {@link Schedule} did. */
-    public Optional<Instant> scheduledAt() {
-        return Optional.ofNullable(delivery.scheduledAt());
-    }
-
     /** Returns the secret with which a transaction can acknowledge this delivery. Do not log it. */
     public String leaseId() {
         return lease.id;
@@ -115,7 +99,7 @@ public final class Message<T> {
     }
 
     /**
-     * Returns the message to the queue, to be redelivered after the queue's backoff. If the queue has none, the delay is 1 s and doubles
+     * Returns the message to the queue, to be redelivered after the queue's backoff, which starts at 1 s by default and doubles
      * with each further failure. The reason is kept in the message's history.
      */
     public void nack(@Nullable String reason) {
@@ -134,7 +118,7 @@ public final class Message<T> {
     }
 
     static Fields nackFields(@Nullable Duration delay, @Nullable String reason) {
-        Fields fields = delay == null ? Fields.of("defaultBackoffMs", DEFAULT_BACKOFF) : Fields.of("delayMs", delay);
+        Fields fields = Fields.of("delayMs", delay);
         if (reason == null || reason.isBlank()) {
             return fields;
         }

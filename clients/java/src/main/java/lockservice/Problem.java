@@ -20,10 +20,15 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
         return new Problem(code, 0, detail, null, Json.WIRE.createObjectNode());
     }
 
-    /** Reads an error response. One from a proxy has no problem details, but may have a Retry-After header. */
-    static Problem of(Response response) {
+    /**
+     * Reads an error response. One without problem details comes from a proxy, whose status says nothing about the request: Traefik returns
+     * 404 while no instance is ready, and Varnish returns 503 if its connection breaks after the request was applied. Such a response counts
+     * as a broken connection, but may have a Retry-After header.
+     */
+    static Problem of(String baseUrl, Response response) {
+        boolean isProblemJson = response.header("Content-Type").startsWith("application/problem+json");
         ObjectNode fields = Json.WIRE.createObjectNode();
-        if (response.header("Content-Type").startsWith("application/problem+json") && response.parse() instanceof ObjectNode parsed) {
+        if (isProblemJson && response.parse() instanceof ObjectNode parsed && parsed.path("code").isTextual()) {
             // The field has lease ids, and exceptions end up in logs.
             fields = parsed.without("lost");
         }
@@ -34,8 +39,13 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
             retryAfter = Duration.ofSeconds(Long.parseLong(response.header("Retry-After")));
         }
         int status = response.status();
+        if (fields.isEmpty()) {
+            String detail = "The " + status + " response from " + baseUrl + " did not come from LockService."
+                    + " Check the URL, and that any proxy in between has a ready instance.";
+            return new Problem(UNREACHABLE, status, detail, retryAfter, fields);
+        }
         String detail = fields.path("detail").asText("The response had the status " + status + ".");
-        return new Problem(fields.path("code").asText("http-" + status), status, detail, retryAfter, fields);
+        return new Problem(fields.get("code").asText(), status, detail, retryAfter, fields);
     }
 
     /** Whether the service is unavailable or overloaded, so that the same request may succeed later. */
@@ -54,7 +64,7 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
 
     /** Whether the response leaves open that this request, or an earlier attempt of it, is applied. */
     boolean isAmbiguous() {
-        return status == 502 || status == 504 || code.equals(IN_PROGRESS);
+        return status == 502 || status == 504 || code.equals(UNREACHABLE) || code.equals(IN_PROGRESS);
     }
 
     long retryAfterNanos() {
@@ -64,16 +74,16 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
     LockServiceException toException(@Nullable Throwable cause) {
         return switch (code) {
             case "lock-held" -> new LockHeldException(this, cause);
+            case "already-ran" -> new AlreadyRanException(this, cause);
             case "no-permits" -> new NoPermitsException(this, cause);
             case "not-elected" -> new NotElectedException(this, cause);
             case "rate-limited" -> new RateLimitedException(this, cause);
             case "queue-full" -> new QueueFullException(this, cause);
-            case "stale-token" -> new StaleTokenException(this, cause);
             case "counter-out-of-range" -> new CounterOutOfRangeException(this, cause);
             case "precondition-failed" -> new PreconditionFailedException(this, cause);
             case "not-found", "message-not-found" -> new NotFoundException(this, cause);
-            case "unauthenticated", "http-401" -> new UnauthorizedException(this, cause);
-            case "forbidden", "http-403" -> new ForbiddenException(this, cause);
+            case "unauthenticated" -> new UnauthorizedException(this, cause);
+            case "forbidden" -> new ForbiddenException(this, cause);
             case "lease-lost" -> new LeaseLostException(this, cause);
             case "client-closed" -> new ClientClosedException(this, cause);
             case "outcome-unknown" -> new OutcomeUnknownException(this, cause);

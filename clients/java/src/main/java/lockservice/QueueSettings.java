@@ -23,7 +23,7 @@ public final class QueueSettings {
         return new QueueSettings(fields.with("maxDeliveries", maxDeliveries));
     }
 
-    /** Sets the delay after a message's first failed delivery, which doubles with each further failure up to {@code max}. */
+    /** Sets the delay after a message's first nack, by default 1 s, which doubles with each further delivery up to {@code max}. */
     public QueueSettings withBackoff(Duration first, Duration max) {
         return new QueueSettings(fields.with("backoffMs", first).with("maxBackoffMs", max));
     }

@@ -1,7 +1,6 @@
 package lockservice;
 
 import java.time.Duration;
-import java.time.ZoneId;
 import java.util.concurrent.CompletableFuture;
 import org.jetbrains.annotations.ApiStatus;
 import org.jetbrains.annotations.Nullable;
@@ -27,11 +26,6 @@ public final class RateLimit extends Resource {
     /** Makes the limit a token bucket of this size, which refills continuously. */
     public RateLimit withBurst(long burst) {
         return new RateLimit(client, name(), fields.with("burst", burst));
-    }
-
-    /** Replaces the window with a calendar period, {@code "day"} or {@code "month"}. */
-    public RateLimit withPeriod(String period, ZoneId timeZone) {
-        return new RateLimit(client, name(), fields.with("windowMs", null).with("period", period).with("timeZone", timeZone.getId()));
     }
 
     /** Consumes units, or throws {@link RateLimitedException} if they are not available now. */

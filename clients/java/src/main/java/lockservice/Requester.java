@@ -7,6 +7,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -37,6 +38,9 @@ final class Requester {
 
     /** When the attempts of a wait beyond {@link Call#MAX_WAIT} are resent. The idempotency key preserves the queue position. */
     long resendInterval = MINUTES.toNanos(9);
+
+    /** Measures the age of idempotency records. Tests replace it. */
+    LongSupplier recordClock = Clock::now;
 
     private final AtomicLong nextOutageLog = new AtomicLong();
 
@@ -104,7 +108,7 @@ final class Requester {
 
     /**
      * Pauses a loop that retries indefinitely, or rethrows a failure that no retry can fix: the service has rejected the request itself.
-     * Rejected credentials and a proxy's error pages count as temporary, because an operator can fix them while the process runs.
+     * Rejected credentials and a proxy's pages count as temporary, because an operator can fix them while the process runs.
      *
      * @param failures the number of failed attempts in a row, or 0 if all instances have been tried
      */

@@ -14,14 +14,10 @@ public abstract class Resource {
     private final String name;
 
     Resource(LockServiceClient client, String kind, String name) {
-        this(client, kind, name, "/v1/" + kind + "/" + Call.segment(name));
-    }
-
-    Resource(LockServiceClient client, String kind, String name, String path) {
         this.client = client;
         this.kind = kind;
         this.name = name;
-        this.path = path;
+        path = "/v1/" + kind + "/" + Call.segment(name);
         requester = client.requester;
     }
 

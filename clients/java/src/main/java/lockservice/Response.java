@@ -21,13 +21,22 @@ import org.jetbrains.annotations.Nullable;
  * @param mayBeDuplicate whether an earlier attempt may also have been applied
  */
 record Response(long sentAt, int status, HttpHeaders headers, byte[] body, boolean mayBeDuplicate) {
+    /** The result of a call that ends a lease, if a retry finds that an earlier attempt may have done so. It has no body. */
+    static Response ofEndedLease(long sentAt) {
+        return new Response(sentAt, 204, HttpHeaders.of(Map.of(), (name, value) -> true), new byte[0], true);
+    }
+
+    static boolean hasHeartbeats(int status, HttpHeaders headers) {
+        return status == 202 && headers.firstValue("Preference-Applied").orElse("").contains("heartbeat");
+    }
+
     Response asDuplicate() {
         return new Response(sentAt, status, headers, body, true);
     }
 
     /** Unwraps a heartbeat response, which consists of empty lines, a line with the real status and headers, and the real body. */
     Response afterHeartbeats() throws IOException {
-        if (status != 202 || !header("Preference-Applied").contains("heartbeat")) {
+        if (!hasHeartbeats(status, headers)) {
             return this;
         }
         // This character set maps each byte to one character, so it preserves a binary body.

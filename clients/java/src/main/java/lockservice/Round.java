@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.System.Logger.Level;
+import java.net.http.HttpTimeoutException;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -16,18 +17,11 @@ final class Round {
     /** The timeout of an attempt near the deadline. Aborting a write sooner would needlessly leave its outcome unknown. */
     private static final long MIN_ATTEMPT_TIME = SECONDS.toNanos(1);
 
-    /** The last attempt may be sent this long after the deadline, and may take this long again to reach the service. */
-    private static final long RETRY_MARGIN = SECONDS.toNanos(5);
-
-    /** Every server accepts an Idempotency-Retention in this range, and keeps a key for at least the maximum if the header is absent. */
-    private static final long MIN_RETENTION = SECONDS.toNanos(30);
-
-    private static final long MAX_RETENTION = SECONDS.toNanos(600);
-
-    /** Socket buffers hide the end of an upload. The client assumes that they drain at this rate, in bytes per second. */
-    private static final int MIN_UPLOAD_RATE = 32 * 1024;
-
-    private static final long MAX_DRAIN_TIME = SECONDS.toNanos(15);
+    /**
+     * Limits the retries of a write after an attempt with an unknown outcome. The service keeps an idempotency record for two minutes, and
+     * would apply a later retry again. The remaining 10 s allow the last retry to connect and arrive.
+     */
+    private static final long MAX_UNKNOWN_TIME = SECONDS.toNanos(110);
 
     /** Cleanups must still work after the client was closed. */
     private static final CloseSignal NEVER_CLOSED = new CloseSignal();
@@ -35,13 +29,15 @@ final class Round {
     private final Requester requester;
     private final Call call;
     private final Call.Request request;
-    private final long uploadTime;
     private long wait;
     private long retryTimeout;
     private CloseSignal closeSignal;
 
     /** Whether an attempt may have been applied although it failed. */
     private boolean mayBeApplied;
+
+    /** The time on {@link Requester#recordClock} after which a retry could be applied a second time. */
+    private long recordExpiry = Long.MAX_VALUE;
 
     private @Nullable LockServiceException lastFailure;
 
@@ -52,7 +48,6 @@ final class Round {
         retryTimeout = Math.min(requester.retryTimeout, call.retryLimit);
         closeSignal = call.isCleanup ? NEVER_CLOSED : requester.closeSignal;
         Call.Request serialized = call.toRequest(wait);
-        uploadTime = SECONDS.toNanos(serialized.body().length / MIN_UPLOAD_RATE);
         request = call.needsKey ? serialized.with("Idempotency-Key", UUID.randomUUID().toString()) : serialized;
     }
 
@@ -79,15 +74,6 @@ final class Round {
         return attempt(url, request, Exchange.MAX_SILENCE, Clock.FOREVER).orElseThrow();
     }
 
-    /** An attempt with an unknown outcome may still be in a stalled proxy. The attempts after it therefore get the longest retention. */
-    private Call.Request withRetention(Call.Request next) {
-        long retention = Math.max(MIN_RETENTION, wait + retryTimeout + 2 * RETRY_MARGIN + uploadTime);
-        if (!call.needsKey || mayBeApplied || retention > MAX_RETENTION) {
-            return next;
-        }
-        return next.with("Idempotency-Retention", String.valueOf(Clock.roundUp(retention, SECONDS)));
-    }
-
     /** Retries until the wait has elapsed and the retry timeout is used up. Time spent waiting in the service is not retry time. */
     private Response retry(Call.Request first) throws InterruptedException {
         long start = Clock.now();
@@ -103,7 +89,7 @@ final class Round {
             LockServiceException failure;
             try {
                 Call.Request next = attempts > 1 && wait > 0 ? first.waitingAtMost(waitLeft) : first;
-                Optional<Response> response = attempt(requester.instances.select(call.route), withRetention(next), timeout, resendAt);
+                Optional<Response> response = attempt(requester.instances.select(call.route), next, timeout, resendAt);
                 if (response.isPresent()) {
                     return mayBeApplied ? response.get().asDuplicate() : response.get();
                 }
@@ -115,7 +101,12 @@ final class Round {
             } catch (LockServiceException e) {
                 failure = e;
             }
-            lastFailure = failure;
+            if (call.endsLease && mayBeApplied && failure instanceof LeaseLostException) {
+                return Response.ofEndedLease(sentAt);
+            }
+            // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
+            boolean wasCutShort = failure.getCause() instanceof HttpTimeoutException && timeout < Exchange.MAX_SILENCE;
+            lastFailure = wasCutShort && lastFailure != null ? lastFailure : failure;
             if (!failure.isTransient()) {
                 // The service checks credentials before it looks up the idempotency key, so this says nothing about earlier attempts.
                 boolean isRejectedEarly = failure.status() == 401 || failure.status() == 403;
@@ -125,13 +116,13 @@ final class Round {
             long now = Clock.now();
             waited += Math.min(now - sentAt, waitLeft);
             deadline = start + Math.max(wait, retryTimeout + waited);
-            boolean isOverQuota = failure.status() == 429 && !failure.code().equals("overloaded");
+            boolean isOverQuota = failure.status() == 429 && !failure.code().equals("overloaded") && !failure.problem.isInstanceFailure();
             if (isOverQuota && !requester.retryTooManyRequests && !call.isCleanup && !mayBeApplied) {
                 deadline = start + wait;
             }
             failures += failure.problem.isInstanceFailure() ? 1 : 0;
             long retryAfter = requester.retryAfter(failure.problem, failures);
-            if (now + retryAfter >= deadline) {
+            if (now + retryAfter >= deadline || requester.recordClock.getAsLong() + retryAfter > recordExpiry) {
                 break;
             }
             if (wait > 0) {
@@ -139,8 +130,8 @@ final class Round {
             }
             closeSignal.sleep(Math.min(deadline - now, Math.max(Clock.jitter(retryAfter, 0.25), Clock.jitter(backoff / 2, 1))));
             backoff = Math.min(2 * backoff, Requester.MAX_BACKOFF);
-            if (Clock.now() > deadline + RETRY_MARGIN) {
-                // The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
+            if (requester.recordClock.getAsLong() > recordExpiry) {
+                // The delay can last any time if the process is suspended.
                 break;
             }
         }
@@ -152,13 +143,12 @@ final class Round {
      * empty if the request is still waiting at {@code resendAt}.
      */
     private Optional<Response> attempt(String url, Call.Request next, long timeout, long resendAt) throws InterruptedException {
-        long responseTimeout = timeout + Math.min(uploadTime, MAX_DRAIN_TIME);
         for (boolean isFirst = true; ; isFirst = false) {
             closeSignal.check();
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            Exchange exchange = new Exchange(requester, url, next, responseTimeout, closeSignal);
+            Exchange exchange = new Exchange(requester, url, next, timeout, closeSignal);
             Response response = receive(exchange, resendAt);
             if (response == null || response.status() < 300 || response.status() == 304) {
                 return Optional.ofNullable(response);
@@ -167,7 +157,9 @@ final class Round {
                 continue;
             }
             Problem problem = exchange.rejectedWith(response);
-            mayBeApplied |= problem.isAmbiguous() && !call.isRead();
+            if (problem.isAmbiguous()) {
+                recordUnknownOutcome(exchange);
+            }
             throw call.isRead() && problem.code().equals("outcome-unknown")
                     ? new UnavailableException(problem, null)
                     : problem.toException(null);
@@ -180,7 +172,18 @@ final class Round {
             response = exchange.awaitEnd(resendAt) ? exchange.awaitResponse() : null;
             return response;
         } finally {
-            mayBeApplied |= response == null && !call.isRead() && exchange.mayHaveBeenSent();
+            if (response == null && exchange.mayHaveBeenSent()) {
+                recordUnknownOutcome(exchange);
+            }
+        }
+    }
+
+    private void recordUnknownOutcome(Exchange exchange) {
+        mayBeApplied |= !call.isRead();
+        if (call.needsKey && !call.isDuplicateHarmless) {
+            Long heartbeatAt = wait > 0 ? exchange.heartbeatAt() : null;
+            recordExpiry =
+                    heartbeatAt == null ? Math.min(recordExpiry, exchange.startedAt + MAX_UNKNOWN_TIME) : heartbeatAt + MAX_UNKNOWN_TIME;
         }
     }
 

@@ -14,7 +14,7 @@ final class Routing {
     /** Returns the kind and the decoded name in a request's path, such as {@code locks/report}, or null if the request is not routed. */
     static @Nullable String resourceOf(String path) {
         String[] segments = path.split("\\?", 2)[0].split("/");
-        if (segments.length < 4 || segments[2].equals("leases") || segments[2].equals("multilocks")) {
+        if (segments.length < 4 || segments[2].equals("leases")) {
             return null;
         }
         return segments[2] + "/" + URLDecoder.decode(segments[3], StandardCharsets.UTF_8);

@@ -102,7 +102,7 @@ public final class Driver {
                 lost.await();
             }
             case "release" -> leases.get(name).release();
-            case "resign" -> client.election(name).resign(leases.get(name), step.get("successor").asText());
+            case "resign" -> client.election(name).resign(leases.get(name));
             case "transact" -> {
                 Object release = Map.of("release", Map.of("leaseId", leases.get(name).id()));
                 return Map.of("succeeded", client.transact(List.of(), List.of(release), List.of()).succeeded());
@@ -119,15 +119,13 @@ public final class Driver {
                 return Map.of("value", value.as(JsonNode.class), "etag", value.etag());
             }
             case "enqueue" -> client.queue(name, JsonNode.class).enqueue(step.get("body"));
+            case "ack" -> client.queue(name, JsonNode.class).dequeue(1, Duration.ZERO).get(0).ack();
             case "work" -> {
                 return Map.of("bodies", work(name, step));
             }
             case "take" -> {
                 RateLimit limit = client.rateLimit(name, step.get("limit").asLong(), millis(step, "windowMs"));
                 return Map.of("remaining", limit.take(1, wait).remaining());
-            }
-            case "pass" -> {
-                return Map.of("highest", client.fence(name).pass(step.get("fencingToken").asLong()));
             }
             case "locks" -> {
                 return Map.of("names", client.locks(step.get("prefix").asText()).stream().map(DistributedLock.State::name).toList());

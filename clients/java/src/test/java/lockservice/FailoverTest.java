@@ -1,6 +1,7 @@
 package lockservice;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,8 +12,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +56,72 @@ class FailoverTest extends TestService {
     }
 
     @Test
+    void incrementIsRetriedOnlyWithin110SecondsOfItsFirstUnknownOutcome() throws Exception {
+        Consumer<LockServiceClient> increment = caller -> caller.counter(name).increment();
+
+        runInFakeTime(increment, new Attempt(109, FakeService.LOST));
+        runInFakeTime(increment, new Attempt(600, Reply.problem(503, "store-unavailable")), new Attempt(60, FakeService.LOST));
+        assertThrows(OutcomeUnknownException.class, () -> runInFakeTime(increment, new Attempt(111, FakeService.LOST)));
+        assertThrows(
+                OutcomeUnknownException.class,
+                () -> runInFakeTime(increment, new Attempt(60, FakeService.LOST), new Attempt(60, FakeService.LOST)));
+    }
+
+    @Test
+    void limitOfAWaitingWriteCountsFromItsLastHeartbeat() throws Exception {
+        Consumer<LockServiceClient> take = caller -> Requester.unchecked(() -> caller.rateLimit(name, 1, LONG).take(1, LONG));
+
+        runInFakeTime(take, new Attempt(300, new Reply(202, "\n")));
+        assertThrows(OutcomeUnknownException.class, () -> runInFakeTime(take, new Attempt(300, FakeService.LOST)));
+    }
+
+    @Test
+    void requestForALeaseIsRetriedBeyond110Seconds() throws Exception {
+        runInFakeTime(caller -> caller.lock(name).tryAcquire().orElseThrow(), new Attempt(600, FakeService.LOST));
+    }
+
+    @Test
+    void errorPageOfAProxyIsRetriedAndReportedWithItsUrlAndStatus() throws Exception {
+        Consumer<LockServiceClient> increment = caller -> caller.counter(name).increment();
+        Attempt page = new Attempt(60, new Reply(404, "404 page not found"));
+
+        runInFakeTime(increment, page);
+        String message = assertThrows(OutcomeUnknownException.class, () -> runInFakeTime(increment, page, page)).getMessage();
+
+        assertTrue(message.matches(".* The 404 response from http://127.0.0.1:\\d+ did not come from LockService.*"), message);
+    }
+
+    @Test
+    void timeoutNearTheDeadlineDoesNotHideTheErrorOfTheService() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        FakeService.Script script = request -> {
+            if (attempts.incrementAndGet() > 1) {
+                block();
+            }
+            return Reply.problem(503, "store-unavailable");
+        };
+        try (FakeService service = new FakeService(script);
+                LockServiceClient caller = service.client().retryTimeout(Duration.ofSeconds(7)).build()) {
+            assertEquals("store-unavailable", assertThrows(UnavailableException.class, caller.counter(name)::get).code());
+        }
+    }
+
+    @Test
+    void manyWaitsBlockNeitherTheRenewalNorTheReleaseOfAHolder() throws Exception {
+        DistributedLock lock = client.lock(name).withTtl(LONG);
+        Lease lease = lock.acquire();
+        List<CompletableFuture<Boolean>> waiters = Stream.generate(() -> lock.acquireAsync().thenApply(Lease::release)).limit(120).toList();
+        awaitWaiters(120);
+
+        lease.renew();
+        lease.close();
+
+        for (CompletableFuture<Boolean> waiter : waiters) {
+            assertTrue(waiter.get());
+        }
+    }
+
+    @Test
     void secondAddressOfAHostNameIsUsedIfTheFirstRefuses() throws Exception {
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.2 localhost\n127.0.0.1 localhost\n");
         String url = "http://localhost:" + URI.create(System.getenv().getOrDefault("LOCKSERVICE_URL", "http://localhost:8080")).getPort();
@@ -63,6 +136,26 @@ class FailoverTest extends TestService {
         runJava("-Xmx24m", "-XX:+UseSerialGC", FullHeap.class.getName(), name);
     }
 
+    /** Runs a call against a script, while idempotency records age in fake time. Attempts beyond the script succeed. */
+    private void runInFakeTime(Consumer<LockServiceClient> call, Attempt... attempts) throws Exception {
+        Queue<Attempt> remaining = new ConcurrentLinkedQueue<>(List.of(attempts));
+        AtomicLong elapsed = new AtomicLong();
+        FakeService.Script script = request -> {
+            Attempt next = remaining.poll();
+            if (next == null) {
+                return Reply.ok("{'value':1,'leaseId':'a','ttlMs':600000}");
+            }
+            elapsed.addAndGet(SECONDS.toNanos(next.seconds()));
+            request.exchange().getResponseHeaders().set("Preference-Applied", "heartbeat");
+            return next.reply();
+        };
+        try (FakeService service = new FakeService(script);
+                LockServiceClient caller = service.client().retryTimeout(LONG).build()) {
+            caller.requester.recordClock = elapsed::get;
+            call.accept(caller);
+        }
+    }
+
     private void runJava(String... arguments) throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
@@ -75,6 +168,9 @@ class FailoverTest extends TestService {
             process.destroyForcibly();
         }
     }
+
+    /** An attempt that takes the given fake time. */
+    private record Attempt(long seconds, Reply reply) {}
 
     static final class Increment {
         public static void main(String[] arguments) {

@@ -3,16 +3,14 @@ package lockservice;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -35,21 +33,36 @@ class PrimitivesTest extends TestService {
     }
 
     @Test
-    void poolHandsOutItsMembers() throws Exception {
-        DistributedSemaphore pool = client.semaphore(name);
-        pool.setMembers(List.of("a", "b"));
+    void counterTtlIsSetAtCreationAndReplacedBySet() {
+        Counter counter = client.counter(name);
 
-        assertEquals(Set.of("a", "b"), Set.copyOf(pool.withPermits(2).acquire().members()));
-        assertTrue(pool.tryAcquire().isEmpty());
-        assertEquals(0, client.semaphores(name).get(0).available());
-        pool.forceRelease("test");
-        assertThrows(NotFoundException.class, pool::get);
+        counter.withTtl(LONG).increment();
+
+        assertTrue(counter.get().expiresInMs() <= LONG.toMillis());
+        assertTrue(counter.withTtl(Duration.ofDays(1)).set(0).expiresInMs() > LONG.toMillis());
+        assertNull(counter.set(0).expiresInMs());
     }
 
     @Test
-    void multiLockHoldsAllItsLocks() throws Exception {
-        assertEquals(2, client.multiLock(name + "/a", name + "/b").call(lease -> other.locks(name)).size());
-        assertEquals(List.of(), other.locks(name));
+    void semaphoreHandsOutAtMostItsLimit() throws Exception {
+        DistributedSemaphore semaphore = client.semaphore(name);
+        semaphore.setLimit(2);
+
+        semaphore.withPermits(2).acquire();
+
+        assertTrue(semaphore.tryAcquire().isEmpty());
+        assertEquals(0, client.semaphores(name).get(0).available());
+        semaphore.forceRelease("test");
+        assertThrows(NotFoundException.class, semaphore::get);
+    }
+
+    @Test
+    void jobThatAlreadyRanEndsAWaitAndIsNotAcquired() throws Exception {
+        client.lock(name).withMinHold(LONG).acquire().release();
+        DistributedLock again = other.lock(name).withMinHold(LONG);
+
+        assertEquals("ann", assertThrows(AlreadyRanException.class, again::acquire).details().get("owner").asText());
+        assertTrue(again.tryAcquire().isEmpty());
     }
 
     @Test
@@ -104,15 +117,6 @@ class PrimitivesTest extends TestService {
     }
 
     @Test
-    void barrierReleasesItsPartiesWithTheirData() throws Exception {
-        CompletableFuture<Barrier.Generation> first = client.barrier(name).arriveAsync("ann", 2, 7, LONG);
-        eventually(() -> other.barrier(name).participants().size() == 1);
-
-        assertEquals(7, other.barrier(name).arrive("bob", 2, null, LONG).participants().get(0).data().asInt());
-        assertEquals(2, first.get().participants().size());
-    }
-
-    @Test
     void partitionMovesOnceItsOwnerHasReleasedIt() throws Exception {
         Group group = client.group(name);
         Lease ann = group.withData("address").join();
@@ -129,19 +133,6 @@ class PrimitivesTest extends TestService {
         }
         assertEquals(half.revoked().get(0).partition(), bobs.assigned().get(0).partition());
         assertEquals(2, group.awaitMembers(2, LONG).members().size());
-    }
-
-    @Test
-    void scheduleEnqueuesItsMessage() throws Exception {
-        DistributedQueue<String> queue = client.queue(name, String.class);
-        Schedule schedule = client.schedule(name);
-        assertNotNull(schedule.setCron("0 3 * * *", ZoneId.of("Europe/Paris"), queue, "tick").nextAt());
-        schedule.setEvery(Duration.ofSeconds(1), queue, "tick");
-
-        assertTrue(queue.dequeue(1, LONG).get(0).scheduledAt().isPresent());
-        schedule.pause(null);
-        assertEquals("paused", client.schedules(name).get(0).state());
-        schedule.remove(null);
     }
 
     @Test
