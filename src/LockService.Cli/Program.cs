@@ -125,7 +125,7 @@ internal static class Program
         {
             Console.Error.WriteLine(Row.Of(failure.Problem).Json);
         }
-        else if (failure.Code == LockServiceException.Unreachable)
+        else if (failure.Problem is { Code: LockServiceException.Unreachable, Status: 0 })
         {
             ErrorOutput.Write($"{failure.Problem.Detail} Set its address with --url or ${LockServiceOptions.UrlVariable}.");
         }

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Runtime.CompilerServices;
 using LockService.Client.Calls;
 using LockService.Contracts;
@@ -82,7 +81,7 @@ public class Configuration
             CallResult result = await _calls
                 .SendUntilCancelledAsync(known is null ? call : call with { Header = ("If-None-Match", known.ETag) }, cancellationToken)
                 .ConfigureAwait(false);
-            if (result.Problem?.Status == (int)HttpStatusCode.NotModified)
+            if (result.IsNotModified)
             {
                 continue;
             }

@@ -25,7 +25,7 @@ public class Counters
     public Task<IncrementReply> IncrementAsync(string name, long by, CancellationToken cancellationToken = default) =>
         IncrementAsync(name, new IncrementRequest { By = by }, cancellationToken);
 
-    /// <summary>Adds to a counter, with bounds and an initial value. The other overloads call this one.</summary>
+    /// <summary>Adds to a counter, with bounds, an initial value, and a TTL that applies if the counter is created. The other overloads call this one.</summary>
     /// <returns>The new and the previous value.</returns>
     /// <exception cref="LockServiceException">
     /// The value would leave its bounds (<see cref="CounterOutOfRangeProblem"/>), or the request failed.
@@ -41,11 +41,16 @@ public class Counters
         return await _calls.SendAsync<IncrementReply>(call, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Sets a counter's value, creating the counter if necessary.</summary>
-    public virtual async Task<CounterReply> SetAsync(string name, long value, CancellationToken cancellationToken = default)
+    /// <summary>Sets a counter's value, creating the counter if necessary. The counter no longer expires.</summary>
+    public Task<CounterReply> SetAsync(string name, long value, CancellationToken cancellationToken = default) =>
+        SetAsync(name, new SetCounterRequest { Value = value }, cancellationToken);
+
+    /// <summary>Sets a counter's value and replaces its TTL, creating the counter if necessary. The other overload calls this one.</summary>
+    public virtual async Task<CounterReply> SetAsync(string name, SetCounterRequest request, CancellationToken cancellationToken = default)
     {
-        Call call = Call.Post(ResourcePath.Of("counters", name), new SetCounterRequest { Value = value }) with { Method = HttpMethod.Put };
-        return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<CounterReply>();
+        ArgumentNullException.ThrowIfNull(request);
+        Call call = Call.Post(ResourcePath.Of("counters", name), request) with { Method = HttpMethod.Put };
+        return await _calls.SendAsync<CounterReply>(call, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Deletes a counter.</summary>

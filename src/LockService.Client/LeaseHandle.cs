@@ -144,9 +144,9 @@ public abstract class LeaseHandle : IAsyncDisposable
     }
 
     /// <summary>Ends the lease with a request other than a plain release.</summary>
-    /// <returns>False if the lease had already ended. That is a loss, unless the holder had released the lease.</returns>
+    /// <exception cref="LeaseLostException">The lease had already ended. That is a loss, unless the holder had released it.</exception>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    private protected async Task<bool> TryReleaseWithAsync(Call call, CancellationToken cancellationToken)
+    private protected async Task ReleaseWithAsync(Call call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         Lease.BeginPendingRelease();
@@ -160,13 +160,12 @@ public abstract class LeaseHandle : IAsyncDisposable
                     Lease.End();
                 }
 
-                return false;
+                throw new LeaseLostException();
             }
 
             Forget();
-            return true;
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not LeaseLostException)
         {
             Lease.PendingReleaseFailed(e);
             throw;

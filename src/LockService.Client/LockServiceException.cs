@@ -9,8 +9,9 @@ namespace LockService.Client;
 public sealed class LockServiceException(Problem problem) : Exception($"{problem.Detail} ({problem.Code})")
 {
     /// <summary>
-    /// The code of a call that could not reach the service before its retries ended. Nothing was applied. A write that may have been
-    /// applied fails with <see cref="ErrorCodes.OutcomeUnknown"/> instead.
+    /// The code of a call that could not reach the service before its retries ended. Nothing was applied. If a proxy or another
+    /// server responded instead, <see cref="Problem.Status"/> is its status. A write that may have been applied fails with
+    /// <see cref="ErrorCodes.OutcomeUnknown"/> instead.
     /// </summary>
     public const string Unreachable = "unreachable";
 

@@ -65,7 +65,8 @@ public sealed record LockServiceOptions
 
     /// <summary>
     /// How long a call is retried after transient failures, not counting time spent waiting at the service. A call with a longer wait is
-    /// retried until that wait ends. Default 30 s, which outlasts a restart of the service. Range 1 s to 1 h.
+    /// retried until that wait ends. Default 30 s, which outlasts a restart of the service. Range 1 s to 1 h. A write whose
+    /// duplicate could do harm, such as an increment, is retried for at most 110 s after an attempt with an unknown outcome.
     /// </summary>
     public TimeSpan RetryTimeout { get; set; } = TimeSpan.FromSeconds(30);
 

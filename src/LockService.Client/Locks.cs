@@ -106,10 +106,7 @@ public class Locks
     /// <summary>Checks whether the lock is currently held with this fencing token.</summary>
     public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken = default)
     {
-        Call call = Call.Post($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken }) with
-        {
-            Key = null,
-        };
+        Call call = Call.Idempotent($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken });
         return (await _calls.SendAsync(call, cancellationToken).ConfigureAwait(false)).Read<VerifyReply>().Valid;
     }
 

@@ -84,7 +84,7 @@ public class Once
     private sealed class LoaderHandle(LeaseService leases, Granted<OnceReply> granted, TimeSpan ttl)
         : LeaseHandle(leases, granted.Lease, granted.Reply.FencingToken!.Value, ttl)
     {
-        internal async Task PublishAsync(string path, JsonText value, TimeSpan valueTtl, CancellationToken cancellationToken)
+        internal Task PublishAsync(string path, JsonText value, TimeSpan valueTtl, CancellationToken cancellationToken)
         {
             var request = new PublishRequest
             {
@@ -92,11 +92,7 @@ public class Once
                 Value = value,
                 TtlMs = (long)valueTtl.TotalMilliseconds,
             };
-            Call publish = Call.Post(path, request) with { Method = HttpMethod.Put };
-            if (!await TryReleaseWithAsync(publish, cancellationToken).ConfigureAwait(false))
-            {
-                throw new LeaseLostException();
-            }
+            return ReleaseWithAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellationToken);
         }
     }
 }

@@ -272,8 +272,8 @@ public sealed record ConsumerOptions
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The delay before a message is delivered again after its handler failed. Default: null, for exponential backoff. That starts at
-    /// the queue's <c>backoffMs</c>, or at 1 s if the queue has none. Range 0 to 7 days.
+    /// The delay before a message is delivered again after its handler failed. Default: null, for the queue's exponential
+    /// backoff, which starts at 1 s by default. Range 0 to 7 days.
     /// </summary>
     public TimeSpan? RetryDelay { get; init; }
 

@@ -28,18 +28,25 @@ internal static class CounterCommand
             HelpName = "number",
             DefaultValueFactory = _ => 1,
         };
+        Option<Duration> ttl = Duration.CreateOption(
+            "--ttl",
+            "If this creates the counter, it expires after this time, up to 400d. Default: never."
+        );
         return new CliCommand(
             "increment",
             "Add to a counter and print the new value.",
             "lockctl counter increment builds",
-            "lockctl counter increment stock --by -5"
+            "lockctl counter increment stock --by -5",
+            "lockctl counter increment logins/ada --ttl 1h"
         )
         {
             s_name,
             by,
+            ttl,
         }.Writes(async context =>
         {
-            IncrementReply counter = await context.Client.Counters.IncrementAsync(context.Get(s_name), context.Get(by));
+            var request = new IncrementRequest { By = context.Get(by), TtlMs = TtlMsOf(context.Get(ttl)) };
+            IncrementReply counter = await context.Client.Counters.IncrementAsync(context.Get(s_name), request);
             context.Print(counter, Format(counter.Value));
         });
     }
@@ -54,11 +61,18 @@ internal static class CounterCommand
     private static CliCommand Set()
     {
         var value = new Argument<long>("value") { Description = "The new value." };
-        return new CliCommand("set", "Set a counter's value.", "lockctl counter set builds 100") { s_name, value }.Writes(async context =>
-        {
-            CounterReply counter = await context.Client.Counters.SetAsync(context.Get(s_name), context.Get(value));
-            context.Print(counter, Format(counter.Value));
-        });
+        Option<Duration> ttl = Duration.CreateOption(
+            "--ttl",
+            "The counter expires after this time, up to 400d. Default: never, even if it had a TTL."
+        );
+        return new CliCommand("set", "Set a counter's value.", "lockctl counter set builds 100") { s_name, value, ttl }.Writes(
+            async context =>
+            {
+                var request = new SetCounterRequest { Value = context.Get(value), TtlMs = TtlMsOf(context.Get(ttl)) };
+                CounterReply counter = await context.Client.Counters.SetAsync(context.Get(s_name), request);
+                context.Print(counter, Format(counter.Value));
+            }
+        );
     }
 
     private static CliCommand Delete() =>
@@ -68,6 +82,8 @@ internal static class CounterCommand
 
     private static Client.LockServiceException NotFound(CommandContext context) =>
         CommandContext.NotFound($"There is no counter '{context.Get(s_name)}'.");
+
+    private static long? TtlMsOf(Duration ttl) => ttl.IfGiven is null || ttl.Time == Timeout.InfiniteTimeSpan ? null : ttl.Milliseconds;
 
     private static string Format(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -96,7 +96,9 @@ internal static class LockCommand
                     LeaseId = context.Get(s_leaseId),
                     TtlMs = (long?)context.Get(ttl).IfGiven?.TotalMilliseconds,
                 };
-                context.Print(await context.Client.Calls.SendAsync<LeaseReply>(Call.Post(PathOf(context, "renew"), request), default));
+                context.Print(
+                    await context.Client.Calls.SendAsync<LeaseReply>(Call.Idempotent(PathOf(context, "renew"), request), default)
+                );
             }
         );
     }
@@ -107,7 +109,7 @@ internal static class LockCommand
         return new CliCommand("release", Description, "lockctl lock release report \"$lease\"") { s_name, s_leaseId }.Writes(
             async context =>
             {
-                Call call = Call.Post(PathOf(context, "release"), new ReleaseLockRequest { LeaseId = context.Get(s_leaseId) });
+                Call call = Call.EndLease(PathOf(context, "release"), new ReleaseLockRequest { LeaseId = context.Get(s_leaseId) });
                 (await context.Client.Calls.SendAsync(call, default)).ThrowIfFailed();
             }
         );

@@ -18,7 +18,7 @@ internal static class QueueCommand
 
     private static readonly Option<Duration> s_retryDelay = Duration.CreateOption(
         "--retry-delay",
-        "The delay before a failed message is delivered again. Default: the queue's backoff, which for 'consume' starts at 1s if unset."
+        "The delay before a failed message is delivered again. Default: the queue's backoff."
     );
 
     internal static Command Create()
@@ -76,7 +76,10 @@ internal static class QueueCommand
                 DeduplicationKey = context.Get(key),
                 GroupId = context.Get(group),
             };
-            EnqueueReply reply = await PostAsync<EnqueueRequest, EnqueueReply>(context, "enqueue", request);
+            EnqueueReply reply = await context.Client.Calls.SendAsync<EnqueueReply>(
+                Call.Post(PathOf(context, "enqueue"), request),
+                default
+            );
             context.Print(reply, reply.MessageId);
         });
     }
@@ -123,7 +126,7 @@ internal static class QueueCommand
             context.Print(message, context.Get(ack) ? body : $"{message.LeaseId}\t{body}");
             if (context.Get(ack))
             {
-                await PostAsync<AckRequest, AckReply>(context, "ack", new AckRequest { LeaseIds = [message.LeaseId] });
+                await SettleAsync(context, "ack", new AckRequest { LeaseIds = [message.LeaseId] });
             }
 
             return 0;
@@ -140,8 +143,10 @@ internal static class QueueCommand
             s_queue,
             s_leaseId,
         }.Writes(async context =>
-            context.Print(await PostAsync<AckRequest, AckReply>(context, "ack", new AckRequest { LeaseIds = [context.Get(s_leaseId)] }))
-        );
+        {
+            await SettleAsync(context, "ack", new AckRequest { LeaseIds = [context.Get(s_leaseId)] });
+            context.Print(new AckReply(1, []));
+        });
 
     private static CliCommand Nack()
     {
@@ -160,7 +165,8 @@ internal static class QueueCommand
                 DelayMs = (long?)context.Get(s_retryDelay).IfGiven?.TotalMilliseconds,
                 Reason = context.Get(reason),
             };
-            context.Print(await PostAsync<NackRequest, NackReply>(context, "nack", request));
+            await SettleAsync(context, "nack", request);
+            context.Print(new NackReply(1, []));
         });
     }
 
@@ -230,8 +236,9 @@ internal static class QueueCommand
         }
     }
 
-    private static Task<TReply> PostAsync<TRequest, TReply>(CommandContext context, string action, TRequest request) =>
-        context.Client.Calls.SendAsync<TReply>(Call.Post(PathOf(context, action), request), default);
+    /// <summary>Acknowledges or returns one message. There may be no response body, because a retry can find the lease already ended.</summary>
+    private static async Task SettleAsync<TRequest>(CommandContext context, string action, TRequest request) =>
+        (await context.Client.Calls.SendAsync(Call.EndLease(PathOf(context, action), request), default)).ThrowIfFailed();
 
     private static string PathOf(CommandContext context, string action) => $"{ResourcePath.Of("queues", context.Get(s_queue))}/{action}";
 

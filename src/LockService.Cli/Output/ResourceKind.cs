@@ -26,18 +26,23 @@ internal sealed record ResourceKind(
     Func<LockServiceClient, string, CancellationToken, IAsyncEnumerable<Row>>? Watch = null
 )
 {
+    private const int MaxNamedWaiters = 10;
+
     internal static ResourceKind Locks { get; } =
         new(
             "lock",
-            ["lock", "held by", "token", "expires in", "waiting"],
+            ["lock", "held by", "token", "held for", "expires in", "waiting"],
             (client, prefix, isOneLevel, stop) =>
                 RowsOf(client.Locks.ListAsync(prefix, stop), isOneLevel, state =>
-                    Row.Of(state, CellsOf(state.Name, state.Holders, state.QueueLength, state.LockDelayRemainingMs, state.LastOwner))
+                    Row.Of(
+                        state,
+                        CellsOf(state.Name, state.Holders, Number(state.QueueLength), state.LockDelayRemainingMs, state.LastOwner)
+                    )
                 ),
             async (client, name, stop) =>
             {
                 var state = await client.Locks.GetAsync(name, stop);
-                return Row.Of(state, CellsOf(state.Name, state.Holders, state.QueueLength, state.LockDelayRemainingMs, state.LastOwner));
+                return Row.Of(state, CellsOf(state.Name, state.Holders, WaitersOf(state), state.LockDelayRemainingMs, state.LastOwner));
             },
             (client, name, stop) =>
                 client
@@ -106,7 +111,7 @@ internal sealed record ResourceKind(
     internal static ResourceKind Counters { get; } =
         new(
             "counter",
-            ["counter", "value", "modified"],
+            ["counter", "value", "modified", "expires in"],
             (client, prefix, isOneLevel, stop) => RowsOf(client.Counters.ListAsync(prefix, stop), isOneLevel, RowOf),
             async (client, name, stop) => await client.Counters.GetAsync(name, stop) is { } counter ? RowOf(counter) : null
         );
@@ -134,22 +139,44 @@ internal sealed record ResourceKind(
 
     internal static string[] VersionColumns => ["version", "bytes", "modified", "by", "comment"];
 
-    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, int waiting, long? delayMs, string? lastOwner)
+    private static string[] CellsOf(string name, IReadOnlyList<HolderReply> holders, string waiting, long? delayMs, string? lastOwner)
     {
         if (holders.Count == 0 && delayMs is not null)
         {
-            return [name, lastOwner is null ? "(lock delay)" : $"(minimum hold of {lastOwner})", "", Time(delayMs), Number(waiting)];
+            return [name, lastOwner is null ? "(lock delay)" : $"(minimum hold of {lastOwner})", "", "", Time(delayMs), waiting];
         }
 
         return
         [
             name,
-            Lines(holders.Select(holder => holder.Mode == LockMode.Shared ? $"{holder.Owner} (shared)" : holder.Owner)),
+            Lines(holders.Select(holder => OwnerOf(holder.Owner, holder.Mode))),
             Lines(holders.Select(holder => Number(holder.FencingToken))),
+            Lines(holders.Select(holder => TimeSince(holder.AcquiredAt))),
             Lines(holders.Select(holder => Time(holder.RemainingMs))),
-            Number(waiting),
+            waiting,
         ];
     }
+
+    /// <summary>Names the first waiters in the order in which they will be served, with the time that each has waited.</summary>
+    private static string WaitersOf(LockReply state)
+    {
+        List<string> lines =
+        [
+            .. state.Waiters.Take(MaxNamedWaiters).Select(waiter => $"{OwnerOf(waiter.Owner, waiter.Mode)} for {Time(waiter.WaitingMs)}"),
+        ];
+        if (state.QueueLength > lines.Count)
+        {
+            lines.Add($"and {Number(state.QueueLength - lines.Count)} more");
+        }
+
+        return Lines(lines);
+    }
+
+    private static string OwnerOf(string owner, LockMode mode) => mode == LockMode.Shared ? $"{owner} (shared)" : owner;
+
+    /// <summary>Compares the service's wall clock with this machine's, so it is only for display.</summary>
+    private static string TimeSince(DateTimeOffset time) =>
+        Time(Math.Max(0, (long)(TimeProvider.System.GetUtcNow() - time).TotalMilliseconds));
 
     /// <summary>With <c>--one-level</c>, all names below one prefix become a single row.</summary>
     private static IAsyncEnumerable<Row> RowsOf<T>(ResourceList<T> list, bool isOneLevel, Func<T, Row> rowOf)
@@ -197,7 +224,8 @@ internal sealed record ResourceKind(
             Time(queue.OldestAgeMs)
         );
 
-    private static Row RowOf(CounterReply counter) => Row.Of(counter, counter.Name, Number(counter.Value), Moment(counter.ModifiedAt));
+    private static Row RowOf(CounterReply counter) =>
+        Row.Of(counter, counter.Name, Number(counter.Value), Moment(counter.ModifiedAt), Time(counter.ExpiresInMs));
 
     private static Row RowOf(RateLimitReply limit) =>
         Row.Of(limit, limit.Name, Number(limit.Remaining), Number(limit.Burst), Time(limit.ResetMs));
@@ -238,6 +266,8 @@ internal sealed record ResourceKind(
             null => "",
             < 10_000 => FormattableString.Invariant($"{milliseconds / 1000.0:0.0} s"),
             < 600_000 => FormattableString.Invariant($"{milliseconds / 1000} s"),
-            _ => FormattableString.Invariant($"{milliseconds / 60_000} min"),
+            < 7_200_000 => FormattableString.Invariant($"{milliseconds / 60_000} min"),
+            < 172_800_000 => FormattableString.Invariant($"{milliseconds / 3_600_000} h"),
+            _ => FormattableString.Invariant($"{milliseconds / 86_400_000} d"),
         };
 }

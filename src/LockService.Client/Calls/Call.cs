@@ -24,6 +24,12 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>The idempotency key, which all attempts of this call share; null if the request is naturally idempotent.</summary>
     internal string? Key { get; init; }
 
+    /// <summary>Whether the call may be retried after the service has dropped the record of its <see cref="Key"/>.</summary>
+    internal bool IsDuplicateHarmless { get; init; }
+
+    /// <summary>Whether the call only ends a lease. The service keeps no record of it, so the retry of an applied attempt gets a 410.</summary>
+    internal bool EndsLease { get; private init; }
+
     /// <summary>
     /// How long the call may wait at the service, which can be longer than <see cref="MaxWait"/>. A read sends it as <c>waitMs</c>. The body of
     /// a write must not change under its idempotency key, so the <c>Prefer</c> header shortens the wait of a retry.
@@ -45,6 +51,12 @@ internal sealed record Call(HttpMethod Method, string Path)
             Body = JsonSerializer.SerializeToUtf8Bytes(body, ContractJson.Of<T>()),
             Wait = wait,
         };
+
+    /// <summary>Creates a POST that is safe to apply twice, and so has no idempotency key.</summary>
+    internal static Call Idempotent<T>(string path, T body) => Post(path, body) with { Key = null };
+
+    /// <summary>Creates a release, a resignation, an ack or a nack.</summary>
+    internal static Call EndLease<T>(string path, T body) => Idempotent(path, body) with { EndsLease = true };
 
     /// <param name="instance">The base URL.</param>
     /// <param name="onSending">Called when a write begins to be sent.</param>

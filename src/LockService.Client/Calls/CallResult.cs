@@ -24,8 +24,17 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
         || Problem?.Code == ErrorCodes.IdempotencyInProgress
         || Problem?.Status is (int)HttpStatusCode.BadGateway or (int)HttpStatusCode.GatewayTimeout;
 
-    /// <summary>Whether the request was sent but no response arrived.</summary>
+    /// <summary>Whether the request was sent but no response of the service arrived. A proxy's error page is not such a response.</summary>
     internal bool WasInterrupted { get; init; }
+
+    /// <summary>Whether the client ended the attempt because the instance was silent.</summary>
+    internal bool HasTimedOut { get; init; }
+
+    /// <summary>The timestamp of the last heartbeat of an attempt that was waiting at the service; otherwise null.</summary>
+    internal long? HeartbeatAt { get; init; }
+
+    /// <summary>Whether a conditional read found no change, so that there is no body.</summary>
+    internal bool IsNotModified { get; private init; }
 
     /// <summary>Whether a retry with the same idempotency key may succeed.</summary>
     internal bool IsTransient => Problem is not null && LockServiceException.IsTransientProblem(Problem);
@@ -41,8 +50,15 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
         }
         catch (JsonException e)
         {
-            string reason = $"with a body that is not a LockService response. Check the URL. {e.Message.TrimEnd('.')}";
-            throw new LockServiceException(ProblemOf((int)HttpStatusCode.OK, reason));
+            string detail = $"The response was 200 with a body that is not a LockService response. Check the URL. {e.Message}";
+            throw new LockServiceException(
+                new Problem
+                {
+                    Status = (int)HttpStatusCode.OK,
+                    Code = "http-200",
+                    Detail = detail,
+                }
+            );
         }
     }
 
@@ -69,27 +85,29 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     }
 
     /// <exception cref="IOException">A heartbeat response ended early.</exception>
-    internal static CallResult Of(HttpResponseMessage response, byte[] body, long sentAt)
+    internal static CallResult Of(Uri instance, HttpResponseMessage response, byte[] body, long sentAt)
     {
         if (HeartbeatResponse.Matches(response))
         {
             using HttpResponseMessage real = HeartbeatResponse.Unwrap(body, out byte[] realBody);
-            return Of(real, realBody, sentAt);
+            return Of(instance, real, realBody, sentAt);
         }
 
-        return new CallResult(sentAt, response.IsSuccessStatusCode ? null : ProblemOf(response, body), body, response.Headers)
+        bool isNotModified = response.StatusCode == HttpStatusCode.NotModified;
+        Problem? problem = response.IsSuccessStatusCode || isNotModified ? null : ProblemOf(instance, response, body);
+        return new CallResult(sentAt, problem, body, response.Headers)
         {
             ContentType = response.Content.Headers.ContentType?.ToString(),
+            IsNotModified = isNotModified,
+            WasInterrupted = problem?.Code == LockServiceException.Unreachable,
         };
     }
 
-    /// <summary>A proxy's error response is not problem JSON, and carries its retry delay only in the <c>Retry-After</c> header.</summary>
-    private static Problem ProblemOf(HttpResponseMessage response, byte[] body)
+    /// <summary>A proxy's error response has no problem details, and carries its retry delay only in the <c>Retry-After</c> header.</summary>
+    private static Problem ProblemOf(Uri instance, HttpResponseMessage response, byte[] body)
     {
-        Problem problem =
-            response.Content.Headers.ContentType?.MediaType == "application/problem+json"
-                ? Problems.Read(body)
-                : ProblemOf((int)response.StatusCode, response.ReasonPhrase);
+        bool isProblemJson = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
+        Problem problem = (isProblemJson ? Problems.TryRead(body) : null) ?? NotFromService(instance, (int)response.StatusCode);
         return problem.RetryAfterMs is null && response.Headers.RetryAfter is { } after
             ? problem with
             {
@@ -107,11 +125,17 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
         return (long)Math.Max(0, wait.TotalMilliseconds);
     }
 
-    private static Problem ProblemOf(int status, string? reason) =>
+    /// <summary>
+    /// A proxy's status says nothing about the request: Traefik returns 404 while no instance is ready, and Varnish returns 503 if its
+    /// connection breaks after the request was applied. So such a response counts as a broken connection.
+    /// </summary>
+    private static Problem NotFromService(Uri instance, int status) =>
         new()
         {
             Status = status,
-            Code = $"http-{status}",
-            Detail = $"The response was {status} {reason}".TrimEnd() + ".",
+            Code = LockServiceException.Unreachable,
+            Detail =
+                $"The {status} response from {Instances.Describe(instance)} did not come from LockService. "
+                + "Check the URL, and that any proxy in between has a ready instance.",
         };
 }

@@ -25,11 +25,23 @@ internal static class Problems
         [SemaphoreErrorCodes.NoPermits] = typeof(NoPermitsProblem),
     };
 
-    internal static Problem Read(ReadOnlySpan<byte> body)
+    /// <returns>Null if the body is not problem details with an error code, and so did not come from the service.</returns>
+    internal static Problem? TryRead(ReadOnlySpan<byte> body)
     {
-        Problem problem = JsonSerializer.Deserialize(body, ContractJson.Of<Problem>())!;
-        return s_kinds.TryGetValue(problem.Code, out Type? kind)
-            ? (Problem)JsonSerializer.Deserialize(body, ContractJson.Options.GetTypeInfo(kind))!
-            : problem;
+        try
+        {
+            if (JsonSerializer.Deserialize(body, ContractJson.Of<Problem>()) is not { Code.Length: > 0 } problem)
+            {
+                return null;
+            }
+
+            return s_kinds.TryGetValue(problem.Code, out Type? kind)
+                ? (Problem?)JsonSerializer.Deserialize(body, ContractJson.Options.GetTypeInfo(kind))
+                : problem;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
     }
 }

@@ -13,11 +13,17 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
 {
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long after the deadline the last attempt may still be sent.</summary>
-    private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The service keeps an idempotency record for two minutes, and would apply a later retry again. The remaining 10 s allow the last retry
+    /// to connect and arrive.
+    /// </summary>
+    private static readonly TimeSpan s_maxUnknownTime = TimeSpan.FromSeconds(110);
 
     private TimeSpan _backoff = TimeSpan.FromMilliseconds(50);
     private TimeSpan _waitedAtService;
+
+    /// <summary>When the call's idempotency record may expire, counted from its start. Unlimited while a retry can do no harm.</summary>
+    private TimeSpan _recordExpiry = TimeSpan.MaxValue;
 
     /// <summary>The part of the call's wait that has not elapsed yet.</summary>
     internal TimeSpan RemainingWait => Durations.Max(wait - Elapsed, TimeSpan.Zero);
@@ -25,15 +31,21 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
     /// <summary>The time until the deadline.</summary>
     internal TimeSpan Remaining => Durations.Max(Deadline - Elapsed, TimeSpan.Zero);
 
-    /// <summary>
-    /// Whether the process was suspended past the deadline. The service may have dropped the idempotency record by now, so a retry could be
-    /// applied a second time.
-    /// </summary>
-    internal bool IsOverdue => Elapsed > Deadline + s_margin;
+    /// <summary>Whether a retry could be applied a second time. A process that was suspended can get past its deadline during a delay.</summary>
+    internal bool MayHaveOutlivedRecord => Elapsed > _recordExpiry;
 
     private TimeSpan Elapsed => clock.GetElapsedTime(sentAt);
 
-    private TimeSpan Deadline => Durations.Max(wait, retryTimeout + _waitedAtService);
+    private TimeSpan Deadline => Durations.Min(Durations.Max(wait, retryTimeout + _waitedAtService), _recordExpiry);
+
+    /// <summary>Records an attempt that may have been applied, and whose duplicate would do harm.</summary>
+    /// <param name="attemptSentAt">When the attempt was sent.</param>
+    /// <param name="heartbeatAt">When the attempt was last known to be waiting at the service, if it was.</param>
+    internal void LimitToRecord(long attemptSentAt, long? heartbeatAt)
+    {
+        TimeSpan expiry = clock.GetElapsedTime(sentAt, heartbeatAt ?? attemptSentAt) + s_maxUnknownTime;
+        _recordExpiry = heartbeatAt is null ? Durations.Min(_recordExpiry, expiry) : expiry;
+    }
 
     /// <summary>Returns the delay before the next attempt: the service's <c>Retry-After</c>, or exponential backoff.</summary>
     /// <param name="failed">The result of the latest attempt.</param>

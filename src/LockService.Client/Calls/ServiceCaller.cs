@@ -65,9 +65,12 @@ internal sealed partial class ServiceCaller : IDisposable
     /// request must be harmless to apply twice.
     /// </summary>
     internal Task<CallResult> SendUntilCancelledAsync(Call call, CancellationToken cancellationToken) =>
-        SendAsync(call, s_forever, cancellationToken);
+        SendAsync(call with { IsDuplicateHarmless = true }, s_forever, cancellationToken);
 
-    /// <summary>Waits at the service for any length of time. Transient failures are retried until the wait has elapsed.</summary>
+    /// <summary>
+    /// Waits at the service for any length of time. Transient failures are retried until the wait has elapsed, so the request must be
+    /// harmless to apply twice, as a read or a request for a lease is.
+    /// </summary>
     /// <param name="wait">The total time to wait, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <param name="createCall">Creates the request for a wait of at most <see cref="Call.MaxWait"/>.</param>
     /// <param name="isTimeout">Whether a result means that the wait of that request elapsed without success.</param>
@@ -85,7 +88,7 @@ internal sealed partial class ServiceCaller : IDisposable
         TimeSpan remaining = wait;
         while (true)
         {
-            Call call = createCall(Durations.Min(remaining, Call.MaxWait)) with { Wait = remaining };
+            Call call = createCall(Durations.Min(remaining, Call.MaxWait)) with { Wait = remaining, IsDuplicateHarmless = true };
             CallResult result = await SendAsync(call, cancellationToken).ConfigureAwait(false);
             if (remaining <= Call.MaxWait || !isTimeout(result) || _clock.GetElapsedTime(start) + s_restartDelay >= wait)
             {
@@ -187,7 +190,8 @@ internal sealed partial class ServiceCaller : IDisposable
 
             using (response)
             {
-                failed = CallResult.Of(response, await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false), 0);
+                byte[] body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
+                failed = CallResult.Of(target.Instance, response, body, 0);
             }
         }
         catch (Exception e) when (IsNetworkFailure(e))
@@ -264,27 +268,37 @@ internal sealed partial class ServiceCaller : IDisposable
         bool mayShare = call.Body is { Length: <= MaxSharedBodyBytes };
         bool mayHaveBeenApplied = false;
         int instanceFailures = 0;
-        CallResult? result = null;
-        for (TimeSpan wait = call.Wait; result is null || !schedule.IsOverdue; wait = schedule.RemainingWait)
+        CallResult? reported = null;
+        for (TimeSpan wait = call.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
         {
-            Call attempt = call with { Wait = wait };
-            TimeSpan maxSilence = Durations.Min(MaxSilence, attempt.Wait + Durations.Max(schedule.Remaining, s_minSilence));
+            TimeSpan maxSilence = Durations.Min(MaxSilence, wait + Durations.Max(schedule.Remaining, s_minSilence));
+            CallResult? result;
             try
             {
                 Target target = _instances.Select(call.Route ?? call.Path);
-                result = await SendAttemptAsync(attempt, target, mayShare, maxSilence, cancellationToken).ConfigureAwait(false);
+                result = await SendAttemptAsync(call with { Wait = wait }, target, mayShare, maxSilence, cancellationToken)
+                    .ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (result is not null)
+            catch (OperationCanceledException) when (reported is not null)
             {
-                throw CancelledAfter(result, cancellationToken);
+                throw CancelledAfter(reported, cancellationToken);
             }
 
-            mayHaveBeenApplied |= result is null or { MayHaveBeenApplied: true };
             if (result is null)
             {
+                (mayHaveBeenApplied, reported) = (true, null);
                 continue;
             }
 
+            mayHaveBeenApplied |= result.MayHaveBeenApplied;
+            if (result.MayHaveBeenApplied && call is { Key: not null, IsDuplicateHarmless: false })
+            {
+                schedule.LimitToRecord(result.SentAt, result.HeartbeatAt);
+            }
+
+            // An attempt near the deadline gets less time than the service needs to report an outage, so its timeout would hide the cause.
+            bool wasCutShort = result.HasTimedOut && maxSilence < MaxSilence;
+            reported = wasCutShort ? reported ?? result : result;
             instanceFailures += result.IsInstanceUnavailable ? 1 : 0;
             bool hasUntriedInstance = result.IsInstanceUnavailable && instanceFailures % _instances.Count != 0;
             if (!result.IsTransient || schedule.DelayAfter(result, hasUntriedInstance) is not { } delay)
@@ -292,19 +306,25 @@ internal sealed partial class ServiceCaller : IDisposable
                 break;
             }
 
-            WarnOfRetry(result.Problem!, DescribeRetries(call, retryTimeout));
-            await DelayAfterAsync(result, delay, cancellationToken).ConfigureAwait(false);
+            WarnOfRetry(reported.Problem!, DescribeRetries(call, retryTimeout));
+            await DelayAfterAsync(reported, delay, cancellationToken).ConfigureAwait(false);
+        }
+
+        return mayHaveBeenApplied ? AfterUnknownOutcome(call, reported) : reported;
+    }
+
+    /// <summary>Interprets the last result of a call that has an attempt with an unknown outcome.</summary>
+    private static CallResult AfterUnknownOutcome(Call call, CallResult last)
+    {
+        if (call.EndsLease && last.Problem?.Code == ErrorCodes.LeaseLost)
+        {
+            return last with { Problem = null, Body = [] };
         }
 
         // The service checks the credentials before it looks for the idempotency record.
-        bool isUnsettled =
-            result.IsTransient || result.Problem?.Status is (int)HttpStatusCode.Unauthorized or (int)HttpStatusCode.Forbidden;
-        return mayHaveBeenApplied && isUnsettled && call.Key is not null
-            ? result with
-            {
-                Problem = OutcomeUnknown(result.Problem!),
-            }
-            : result;
+        bool isUnsettled = last.IsTransient || last.Problem?.Status is (int)HttpStatusCode.Unauthorized or (int)HttpStatusCode.Forbidden;
+        bool isWrite = call.Key is not null || call.EndsLease;
+        return isUnsettled && isWrite ? last with { Problem = OutcomeUnknown(last.Problem!) } : last;
     }
 
     /// <param name="call">The request.</param>
@@ -325,6 +345,7 @@ internal sealed partial class ServiceCaller : IDisposable
         timeout.Restart(maxSilence);
         long sentAt = _clock.GetTimestamp();
         bool hasStartedSending = false;
+        long? heartbeatAt = null;
         CallResult result;
         try
         {
@@ -333,6 +354,7 @@ internal sealed partial class ServiceCaller : IDisposable
             using HttpResponseMessage response = await OpenAsync(request, target, timeout.Token).ConfigureAwait(false);
             hasStartedSending = true;
             Stream stream = await response.Content.ReadAsStreamAsync(timeout.Token).ConfigureAwait(false);
+            bool isWaiting = call.Wait > TimeSpan.Zero && HeartbeatResponse.Matches(response);
             var body = new ArrayBufferWriter<byte>();
             int count;
             do
@@ -342,12 +364,13 @@ internal sealed partial class ServiceCaller : IDisposable
                     return null;
                 }
 
+                heartbeatAt = isWaiting ? _clock.GetTimestamp() : null;
                 timeout.Restart(MaxSilence);
                 count = await stream.ReadAsync(body.GetMemory(), timeout.Token).ConfigureAwait(false);
                 body.Advance(count);
             } while (count > 0);
 
-            result = CallResult.Of(response, body.WrittenSpan.ToArray(), sentAt);
+            result = CallResult.Of(target.Instance, response, body.WrittenSpan.ToArray(), sentAt);
         }
         catch (Exception e) when (IsNetworkFailure(e))
         {
@@ -355,6 +378,7 @@ internal sealed partial class ServiceCaller : IDisposable
             result = new CallResult(sentAt, Unreachable(target.Instance, e), [])
             {
                 WasInterrupted = hasStartedSending || !CanPrecedeSending(e),
+                HasTimedOut = e is OperationCanceledException,
             };
             if (e is TokenUnavailableException)
             {
@@ -368,7 +392,10 @@ internal sealed partial class ServiceCaller : IDisposable
             _instances.RecordFailure(target);
         }
 
-        return result;
+        return result with
+        {
+            HeartbeatAt = heartbeatAt,
+        };
 
         void OnSending()
         {

@@ -205,7 +205,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         Forget(lease);
         await ReleaseAsync(
                 [lease],
-                Call.Post($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true })
+                Call.EndLease($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true })
             )
             .ConfigureAwait(false);
     }
@@ -242,7 +242,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private Task ReleaseAsync(Lease[] leases) =>
         ReleaseAsync(
             leases,
-            Call.Post("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] }) with
+            Call.EndLease("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] }) with
             {
                 Route = leases[0].Route,
             }
@@ -260,8 +260,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         using var limit = new CancellationTokenSource(Durations.Max(s_minReleaseTime, Durations.Min(remaining, _retryTimeout)));
         try
         {
-            // No idempotency key: releasing twice is harmless, and a key would cost the service a record.
-            CallResult result = await Calls.SendAsync(call with { Key = null }, limit.Token).ConfigureAwait(false);
+            CallResult result = await Calls.SendAsync(call, limit.Token).ConfigureAwait(false);
             _ = result.SucceededUnless(ErrorCodes.LeaseLost);
         }
         catch (Exception e) when (e is LockServiceException or OperationCanceledException or ObjectDisposedException)
@@ -272,8 +271,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, long resendAt, CancellationToken cancellationToken)
     {
-        // No idempotency key: renewing twice is harmless.
-        Call call = Call.Post("/v1/leases/renew", new RenewLeasesRequest { LeaseIds = ids }) with { Key = null };
+        Call call = Call.Idempotent("/v1/leases/renew", new RenewLeasesRequest { LeaseIds = ids });
         CallResult result = await Calls.SendOnceAsync(call, resendAt, cancellationToken).ConfigureAwait(false);
         return result
             .Read<RenewLeasesReply>()

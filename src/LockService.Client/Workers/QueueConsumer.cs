@@ -221,7 +221,7 @@ internal sealed partial class QueueConsumer(
         return lease.IsHeld ? null : s_lost;
     }
 
-    private Call Ack(MessageReply message) => Call.Post($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
+    private Call Ack(MessageReply message) => Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
 
     private Call Nack(MessageReply message, Failure failure)
     {
@@ -232,7 +232,7 @@ internal sealed partial class QueueConsumer(
             DelayMs = (long?)delay?.TotalMilliseconds,
             Reason = failure.Reason,
         };
-        return Call.Post($"{path}/nack", request);
+        return Call.EndLease($"{path}/nack", request);
     }
 
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> ExtendAsync(
@@ -243,9 +243,8 @@ internal sealed partial class QueueConsumer(
 
     private Call Extend(string[] ids)
     {
-        // No idempotency key: extending twice is harmless.
         var request = new ExtendRequest { LeaseIds = ids, LeaseMs = (long)options.Lease.TotalMilliseconds };
-        return Call.Post($"{path}/extend", request) with { Key = null };
+        return Call.Idempotent($"{path}/extend", request);
     }
 
     private Dictionary<string, TimeSpan?> ExtendedBy(CallResult result, string[] ids)

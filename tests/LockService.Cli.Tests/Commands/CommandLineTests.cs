@@ -61,6 +61,38 @@ public sealed class CommandLineTests(ServiceFixture service)
     }
 
     [Fact]
+    public async Task Lock_get_shows_how_long_the_lock_has_been_held_and_who_waits()
+    {
+        await using var holder = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
+        await using var waiter = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "etl-3" });
+        LockHandle held = await holder.Locks.AcquireAsync("shown");
+        Task<LockHandle> waiting = waiter.Locks.AcquireAsync("shown", new LockOptions { Wait = Timeout.InfiniteTimeSpan });
+        await Eventually.TrueAsync("it waits", async () => (await holder.Locks.GetAsync("shown")).QueueLength == 1);
+
+        (_, string output) = await ReadAsync("lock", "get", "shown");
+
+        await held.DisposeAsync();
+        await using LockHandle next = await waiting;
+        Assert.Matches(@"HELD FOR +EXPIRES IN +WAITING\nshown +billing-7 +\d+ +[\d.]+ s +[\d.]+ s +etl-3 for [\d.]+ s$", output);
+    }
+
+    [Fact]
+    public async Task Counter_ttl_is_set_at_creation_and_replaced_by_set()
+    {
+        await using LockServiceClient client = service.NewClient();
+
+        Assert.InRange((await ExpiresInAfterAsync("counter increment expiring --ttl 1h"))!.Value, 1, 3_600_000);
+        Assert.InRange((await ExpiresInAfterAsync("counter set expiring 5 --ttl 1d"))!.Value, 3_600_001, 86_400_000);
+        Assert.Null(await ExpiresInAfterAsync("counter set expiring 5"));
+
+        async Task<long?> ExpiresInAfterAsync(string command)
+        {
+            Assert.Equal(0, await ExitCodeAsync(command.Split(' ')));
+            return (await client.Counters.GetAsync("expiring"))!.ExpiresInMs;
+        }
+    }
+
+    [Fact]
     public async Task Operators_reset_a_rate_limit()
     {
         await using LockServiceClient client = service.NewClient();
@@ -350,7 +382,8 @@ public sealed class CommandLineTests(ServiceFixture service)
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             Authorization = request.Headers.Authorization?.ToString();
-            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.Forbidden));
+            var problem = new StringContent("""{"status":403,"code":"forbidden"}""", Encoding.UTF8, "application/problem+json");
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = problem });
         }
     }
 }

@@ -1,14 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
-using LockService.Client.Calls;
 using LockService.Contracts;
 using LockService.Contracts.Elections;
 using LockService.Contracts.Leases;
 using LockService.Contracts.Locks;
 using LockService.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static LockService.Client.Tests.FakeService;
 
@@ -164,7 +161,7 @@ public sealed class ServiceCallerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(HttpRequestError.ConnectionError, "http-503")]
+    [InlineData(HttpRequestError.ConnectionError, ErrorCodes.StoreUnavailable)]
     [InlineData(HttpRequestError.ResponseEnded, ErrorCodes.OutcomeUnknown)]
     public async Task Outcome_is_unknown_only_if_an_attempt_was_sent_without_a_response(HttpRequestError first, string code)
     {
@@ -180,20 +177,15 @@ public sealed class ServiceCallerTests : IDisposable
     }
 
     [Fact]
-    public async Task Process_suspended_past_the_retention_reports_an_unknown_outcome_instead_of_retrying()
+    public async Task Timeout_of_an_attempt_near_the_deadline_does_not_hide_the_error_of_the_service()
     {
-        var options = new LockServiceOptions { Url = new Uri("http://service"), Handler = _service };
-        var clock = new FakeTimeProvider();
-        using var caller = new ServiceCaller(options, clock, NullLogger.Instance);
-        _service.Next = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        await using LockServiceClient client = NewClient(retryTimeout: 1);
+        _service.Next = (_, cancellationToken) =>
+            _service.Addresses.Count == 1 ? Task.FromResult(Unavailable(TimeSpan.Zero, asDate: false)) : HangAsync(cancellationToken);
 
-        // The fake service fails synchronously, so the call is already pausing before its first retry.
-        Task<CallResult> call = caller.SendAsync(Call.Change(HttpMethod.Post, "/v1/counters/c/increment"), default);
-        clock.Advance(TimeSpan.FromMinutes(1));
-        CallResult result = await Eventually.CompletesAsync("the call ends", call);
+        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.GetAsync("a"));
 
-        Assert.Equal(ErrorCodes.OutcomeUnknown, result.Problem!.Code);
-        Assert.Single(_service.Addresses);
+        Assert.Equal(ErrorCodes.StoreUnavailable, failure.Code);
     }
 
     [Fact]
@@ -224,7 +216,7 @@ public sealed class ServiceCallerTests : IDisposable
     {
         // The server's clock is decades away from the client's.
         DateTimeOffset now = DateTimeOffset.UnixEpoch.AddYears(70);
-        var result = new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
+        HttpResponseMessage result = Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.StoreUnavailable);
         result.Headers.Date = now;
         result.Headers.RetryAfter = asDate ? new RetryConditionHeaderValue(now + retryAfter) : new RetryConditionHeaderValue(retryAfter);
         return result;

@@ -98,6 +98,23 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Many_waits_block_neither_the_renewal_nor_the_release_of_a_holder()
+    {
+        LockHandle held = await _client.Locks.AcquireAsync("a", new LockOptions { Ttl = TimeSpan.FromSeconds(15) });
+        Task waiting = Task.WhenAll(
+            Enumerable.Range(0, 120).Select(_ => _client.Locks.WithLockAsync("a", (_, _) => Task.CompletedTask, s_waitForever))
+        );
+        await Eventually.TrueAsync("all wait", async () => (await _client.Locks.GetAsync("a")).QueueLength == 120);
+        int renewals = _attempts.To("/renew").Count(version => version is not null);
+        await Eventually.TrueAsync("the lease is renewed", () => _attempts.To("/renew").Count(version => version is not null) > renewals);
+
+        await held.DisposeAsync();
+
+        Assert.Contains(_attempts.To("/release"), version => version is not null);
+        await Eventually.CompletesAsync("every waiter has had the lock", waiting);
+    }
+
+    [Fact]
     public async Task Retry_and_waiter_leave_a_shared_connection_whose_host_has_vanished()
     {
         _backend.Stall();

@@ -1,4 +1,6 @@
+using System.Net;
 using LockService.Client.Leasing;
+using LockService.Contracts;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -9,6 +11,18 @@ namespace LockService.Client.Tests.Leasing;
 /// <summary>What a handle reports after its holder has ended the lease.</summary>
 public sealed class ReleaseTests
 {
+    [Fact]
+    public async Task Resignation_of_a_deposed_leader_signals_the_loss()
+    {
+        using FakeService service = RespondWith(Grant(), FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost));
+        await using LockServiceClient client = service.NewClient();
+        await using LeadershipHandle leadership = await client.Elections.CampaignAsync("a");
+
+        await Assert.ThrowsAsync<LeaseLostException>(() => leadership.ResignAsync());
+
+        Assert.True(leadership.Lost.IsCancellationRequested);
+    }
+
     [Fact]
     public async Task Released_lease_is_not_reported_as_lost_after_its_deadline()
     {

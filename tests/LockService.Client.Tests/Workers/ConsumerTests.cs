@@ -69,7 +69,7 @@ public sealed class ConsumerTests(ServiceFixture service) : IClassFixture<Servic
     }
 
     [Fact]
-    public async Task Failed_message_is_delayed_although_the_queue_has_no_backoff()
+    public async Task Failed_message_is_delayed_in_a_queue_with_default_settings()
     {
         await _client.Queues.SetAsync(_queue, new SetQueueRequest());
         await _client.Queues.EnqueueAsync(_queue, 1);

@@ -1,12 +1,14 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Client;
+using LockService.Client.Driver;
 using LockService.Contracts;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Preview.Transactions;
 
 // The driver for clients/conformance. It reads one JSON step per line from standard input, and prints one JSON result per line.
 LockServiceClient client = null!;
+var log = new LastLogLine();
 Dictionary<string, LeaseHandle> held = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
@@ -22,6 +24,7 @@ while (await Console.In.ReadLineAsync() is { } line)
     catch (LockServiceException e)
     {
         result = Failure(e.Code, e.Problem.RetryAfterMs, e.IsTransient);
+        result["message"] = e.Message;
     }
     catch (Exception e)
     {
@@ -48,7 +51,7 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
                 KeyFile = (string?)step["keyFile"],
                 RetryTimeout = Time("retryTimeoutMs", 30_000),
             };
-            client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner });
+            client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner }, log);
             return [];
         case "close":
             await client.DisposeAsync();
@@ -95,6 +98,9 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "release":
             await held[name].DisposeAsync();
             return [];
+        case "resign":
+            await ((LeadershipHandle)held[name]).ResignAsync(stop);
+            return [];
         case "transact":
             var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };
             return new() { ["succeeded"] = (await client.Transactions.RunAsync(transaction, stop)).Succeeded };
@@ -115,6 +121,13 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "enqueue":
             await client.Queues.EnqueueAsync(name, Json("body"), stop);
             return [];
+        case "ack":
+            // The client acknowledges only through a consumer, which reports a rejected ack in its log.
+            using (var received = new CancellationTokenSource())
+            {
+                await client.Queues.ConsumeAsync(name, (_, _) => received.CancelAsync(), null, received.Token);
+            }
+            return log.Last.Contains(ErrorCodes.LeaseLost, StringComparison.Ordinal) ? Failure(ErrorCodes.LeaseLost) : [];
         case "work":
             JsonArray bodies = [];
             using (var enough = new CancellationTokenSource())
@@ -177,7 +190,7 @@ static JsonObject Failure(string code, long? retryAfterMs = null, bool isTransie
     string error =
         code == ErrorCodes.Unauthenticated ? "Unauthorized"
         : isTransient && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
-        : "LockHeld NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
+        : "LockHeld AlreadyRan NoPermits NotElected RateLimited NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
             .Split(' ')
             .Contains(pascal)
             ? pascal
