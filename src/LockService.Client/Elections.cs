@@ -241,5 +241,5 @@ public class LeadershipHandle : LeaseHandle
     /// <exception cref="LeaseLostException">This process was no longer the leader.</exception>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual Task ResignAsync(CancellationToken cancellationToken = default) =>
-        ReleaseWithAsync(Call.EndLease($"{_path}/resign", new ResignRequest { LeaseId = LeaseId }), cancellationToken);
+        ReleaseWithAsync(Call.EndLease($"{_path}/resign", new ReleaseRequest { LeaseId = LeaseId }), cancellationToken);
 }
