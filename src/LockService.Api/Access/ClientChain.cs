@@ -90,6 +90,12 @@ internal sealed class ClientChain
                 return new Verification(authorities, now, (error ?? "it is self-signed") + skipped);
             }
 
+            // RFC 8446, 4.4.2.2: a client proves its identity with a signature. The chain does not check the key usage of its leaf.
+            if (_certificate.Extensions.OfType<X509KeyUsageExtension>().Any(usage => !usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature)))
+            {
+                return new Verification(authorities, now, "its key usage does not include digital signatures");
+            }
+
             return new Verification(authorities, now, Error: null, validity.Start, validity.End);
         }
         catch (Exception e) when (e is CryptographicException or AsnContentException)

@@ -87,7 +87,7 @@ internal sealed class TokenAuthentication(
     {
         var token = (JsonWebToken)validated.SecurityToken;
         TimeProvider clock = validated.Options.TimeProvider!;
-        (DateTime expiry, SecurityKey key) = (token.ValidTo, token.SigningKey);
+        (DateTime expiry, SecurityKey key, string algorithm) = (token.ValidTo, token.SigningKey, token.Alg);
 
         // The library flattens arrays and objects into strings, which would let text inside a value pass for a name or a scope.
         JsonElement claims = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
@@ -98,6 +98,10 @@ internal sealed class TokenAuthentication(
         {
             // RFC 7515, 4.1.11: a recipient must reject a token with a critical extension that it does not implement.
             validated.Fail("The token has a 'crit' header, and the service implements no extensions.");
+        }
+        else if (!keys.Current!.Allows(key, algorithm))
+        {
+            validated.Fail($"The token's key {Quote(token.Kid)} is not published for the algorithm {Quote(algorithm)}.");
         }
         else if (HasExpired())
         {
@@ -113,7 +117,7 @@ internal sealed class TokenAuthentication(
             var permissions = new Permissions(Permission.FindAll(scopes));
             validated.Principal = new ClaimsPrincipal(
                 new CallerIdentity(name!, SchemeName, token.Id ?? "", permissions, () =>
-                    !HasExpired() && keys.Current!.Keys.Contains(key) ? permissions : null
+                    !HasExpired() && keys.Current!.Allows(key, algorithm) ? permissions : null
                 )
             );
         }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
-using Microsoft.IdentityModel.Tokens;
 
 namespace LockService.Api.Access;
 
@@ -16,9 +15,9 @@ internal sealed class TokenConfiguration(IOptions<AccessOptions> access, Credent
     {
         SigningKeys? keys = Current;
         var configuration = new OpenIdConnectConfiguration { Issuer = access.Value.TokenIssuer ?? keys?.Issuer };
-        foreach (SecurityKey key in keys?.Keys ?? [])
+        foreach (SigningKey key in keys?.Keys ?? [])
         {
-            configuration.SigningKeys.Add(key);
+            configuration.SigningKeys.Add(key.Key);
         }
 
         return Task.FromResult(configuration);

@@ -142,6 +142,17 @@ public sealed class ClientChainTests : IDisposable
         Assert.Equal(isAccepted, FindError(trusted, ada) is null);
     }
 
+    [Theory]
+    [InlineData(X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyAgreement, null)]
+    [InlineData(X509KeyUsageFlags.KeyAgreement, "its key usage does not include digital signatures")]
+    public void Key_usage_must_include_digital_signatures(X509KeyUsageFlags usage, string? error)
+    {
+        using X509Certificate2 trusted = Issue("CN=root", "CN=root", isAuthority: true);
+        using X509Certificate2 ada = Issue("CN=ada", "CN=root", usage: usage);
+
+        Assert.Equal(error, FindError(trusted, ada));
+    }
+
     [Fact]
     public void RSA_authority_may_sign_with_either_padding()
     {
@@ -208,11 +219,17 @@ public sealed class ClientChainTests : IDisposable
         bool isAuthority = false,
         PublicKey? key = null,
         X509SignatureGenerator? signer = null,
-        bool isExpired = false
+        bool isExpired = false,
+        X509KeyUsageFlags? usage = null
     )
     {
         var request = new CertificateRequest(new X500DistinguishedName(subject), key ?? new PublicKey(_key), HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
+        if (usage is { } flags)
+        {
+            request.CertificateExtensions.Add(new X509KeyUsageExtension(flags, critical: true));
+        }
+
         signer ??= X509SignatureGenerator.CreateForECDsa(_key);
         return request.Create(
             new X500DistinguishedName(issuer),

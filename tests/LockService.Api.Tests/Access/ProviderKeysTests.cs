@@ -20,7 +20,7 @@ public sealed class ProviderKeysTests : IDisposable
     public ProviderKeysTests() =>
         _keys = new ProviderKeys(new IdentityProvider("https://login.example/", issuer: null, _provider), _clock, _log);
 
-    private IEnumerable<string> KeyIds => _keys.Current!.Keys.Select(key => key.KeyId);
+    private IEnumerable<string> KeyIds => _keys.Current!.Keys.Select(key => key.Key.KeyId);
 
     public void Dispose()
     {

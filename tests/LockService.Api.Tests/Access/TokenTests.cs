@@ -84,6 +84,34 @@ public sealed class TokenTests(KeyedService service)
         }
     }
 
+    [Theory]
+    [InlineData("alg", "\"ES256\"", null)]
+    [InlineData("alg", "\"ES384\"", "not published for the algorithm 'ES256'")]
+    [InlineData("key_ops", """["sign","verify"]""", null)]
+    [InlineData("key_ops", """["deriveKey"]""", "no current signing key")]
+    [InlineData("key_ops", "[]", "no current signing key")]
+    public async Task Key_verifies_tokens_only_if_it_is_published_for_that_operation_and_algorithm(string field, string value, string? reason)
+    {
+        using var restricted = new TokenIssuer("restricted");
+        using var added = new TokenIssuer("added");
+        JsonNode key = JsonNode.Parse(restricted.Key)!;
+        key[field] = JsonNode.Parse(value);
+
+        service.Replace(service.PathOf("issuer.json"), $$"""{"keys":[{{key.ToJsonString()}},{{added.Key}},{{service.Issuer.Key}}]}""");
+        await Eventually.TrueAsync("the keys are reloaded", async () =>
+            (int)(await service.Nobody.GetAsync("/v1/locks/a", added.HeaderWith())).Status == 200
+        );
+
+        if (reason is null)
+        {
+            (await service.Nobody.GetAsync("/v1/locks/a", restricted.HeaderWith())).Expect(200);
+        }
+        else
+        {
+            Assert.Contains(reason, await ReasonForAsync(restricted.HeaderWith()), StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task Null_key_id_and_token_id_count_as_absent()
     {
