@@ -142,7 +142,7 @@ public sealed class Coordination : IAsyncDisposable
                 client.SessionId == 0 ? null : client.SessionId.ToString("x", System.Globalization.CultureInfo.InvariantCulture),
                 client.SessionId == 0 ? null : client.SessionTimeout,
                 isEmbedded && status.Server is not null ? "embedded" : status.Server?.ToString(),
-                isEmbedded ? [] : [.. client.Servers.Select(server => server.ToString())]
+                _sessions.Servers.Reports
             );
         }
     }
@@ -196,5 +196,5 @@ public sealed record StoreStatus(
     string? SessionId,
     TimeSpan? SessionTimeout,
     string? Server,
-    IReadOnlyList<string> Ensemble
+    IReadOnlyList<ServerReport> Ensemble
 );

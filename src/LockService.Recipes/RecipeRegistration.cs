@@ -48,7 +48,7 @@ internal static class RecipeRegistration
         services.AddSingleton(sessions);
         services.AddSingleton(options);
         services.AddSingleton(clock);
-        services.AddSingleton(logs);
+        services.AddSingleton<ILoggerFactory>(_ => new OutageLogFilter(logs, () => sessions.IsReady));
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         return services.BuildServiceProvider();
     }

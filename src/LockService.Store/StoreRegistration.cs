@@ -49,7 +49,7 @@ internal static class StoreRegistration
         {
             SessionManager sessions = provider.GetRequiredService<SessionManager>();
             return new BackgroundCleanups(
-                () => sessions.IsConnected,
+                () => sessions.IsReady,
                 provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<ILogger<BackgroundCleanups>>()
             );

@@ -53,10 +53,6 @@ internal sealed class NameResolver(Func<string, IPAddress[]> system, TimeSpan li
         return ResultFor(host);
     }
 
-    /// <summary>The result of the last successful lookup, or no addresses. Never blocks.</summary>
-    internal IPAddress[] Known(string host) =>
-        IPAddress.TryParse(host, out IPAddress? address) ? [address] : _known.GetValueOrDefault(host, []);
-
     private IPAddress[] ResultFor(string host)
     {
         if (_known.TryGetValue(host, out IPAddress[]? addresses))

@@ -6,8 +6,12 @@ namespace LockService.ZooKeeper;
 /// <summary>Detects a server that is slow or frozen while its connection stays open, and moves the session to a faster server.</summary>
 public static class SlowServers
 {
-    /// <summary>The least time by which another server must be faster than the connected one.</summary>
-    private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(250);
+    /// <summary>
+    /// The one threshold for "slow". A session leaves a server at which a commit takes longer than this, if another server is fast. Code
+    /// that depends on the speed of commits must therefore work up to this limit. A contended write takes up to eight round trips, which
+    /// must fit into its deadline.
+    /// </summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The pause before another attempt at a server that rejects sessions, as it does during a leader election.</summary>
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(150);
@@ -27,22 +31,38 @@ public static class SlowServers
     }
 
     /// <summary>
-    /// Moves the session to another server if that server proves to be faster before a late request gets its reply. As with any lost
+    /// Waits for a commit, and moves the session if that exceeds the <see cref="Limit"/> while another server is fast. As with any lost
     /// connection, the requests in flight then have an unknown outcome, and ephemeral znodes and watches are kept.
     /// </summary>
     /// <remarks>
     /// A timeout cannot tell a slow server from a slow ensemble, a starved process or the session's own backlog. In those cases a move only
-    /// adds load, and the client would hop in circles. So this method compares instead: it opens a short session at every address, and
-    /// commits a transaction there. If the ensemble or the process is slow, the late request finishes first, because of its head start. If
+    /// adds load, and the client would hop in circles. So after half the limit, this method compares: it opens a short session at every
+    /// address, and commits a transaction there. If the ensemble or the process is slow, the late request finishes first, because of its head start. If
     /// the session has a backlog, the short session at the connected server is as fast as the others.
     /// </remarks>
     /// <param name="client">The session.</param>
-    /// <param name="late">A request of that session that has been in flight for unusually long.</param>
+    /// <param name="commit">A request that the session has just sent. Its failure is not rethrown.</param>
     /// <param name="cancellationToken">Cancels the comparison.</param>
-    public static async Task LeaveSlowServerAsync(this ZooKeeperClient client, Task late, CancellationToken cancellationToken = default)
+    public static async Task LeaveIfSlowAsync(this ZooKeeperClient client, Task commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        ArgumentNullException.ThrowIfNull(late);
+        ArgumentNullException.ThrowIfNull(commit);
+        while (true)
+        {
+            await commit
+                .WaitAsync(Limit / 2, client.Options.Clock, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (commit.IsCompleted || cancellationToken.IsCancellationRequested)
+            {
+                return;
+            }
+
+            await CompareAsync(client, commit, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task CompareAsync(ZooKeeperClient client, Task late, CancellationToken cancellationToken)
+    {
         SessionStatus connection = client.Status;
         ServerAddress[] all = await ServerProbes.ResolveAsync(client, s_lookupLimit, cancellationToken).ConfigureAwait(false);
         ServerAddress[] others = [.. all.Where(address => !address.EndPoint.Equals(connection.Server))];
@@ -65,8 +85,8 @@ public static class SlowServers
                 return;
             }
 
-            // Allow the connected server twice the winner's time, plus the margin.
-            TimeSpan left = (2 * await rivals[winner].ConfigureAwait(false)) + s_margin - clock.GetElapsedTime(start);
+            // Allow the connected server twice the winner's time, plus the second half of the limit.
+            TimeSpan left = (2 * await rivals[winner].ConfigureAwait(false)) + (Limit / 2) - clock.GetElapsedTime(start);
             if (left > TimeSpan.Zero)
             {
                 await Task.WhenAny(late, Task.Delay(left, clock, race.Token)).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Net;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Testing;
 using Xunit;
@@ -23,6 +24,29 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync() => await _ensemble.RestoreAsync();
+
+    [Fact]
+    public async Task Pinned_session_moves_to_a_leader_that_has_two_addresses()
+    {
+        ZooKeeperServer leader = await _ensemble.LeaderAsync();
+        ZooKeeperServer follower = (await _ensemble.FollowersAsync())[0];
+        using var second = new Link(leader.Port);
+        await using var client = new ZooKeeperClient(Options(follower.ConnectString) with { Pin = new EnsemblePin() });
+        await client.WhenConnectedAsync();
+        client.UpdateServers(ConnectString.Parse($"{_ensemble.ConnectString},127.0.0.1:{second.Port}").Servers);
+        SessionStatus connected = client.Status;
+
+        // The client uses the new list from its next connection on.
+        await follower.StopAsync();
+        await Eventually.CompletesAsync("the client notices", connected.Next);
+        await Eventually.CompletesAsync("the client has reconnected", client.WhenConnectedAsync());
+        connected = client.Status;
+        client.Move(connected, new ServerAddress("127.0.0.1", new IPEndPoint(IPAddress.Loopback, leader.Port)));
+        await Eventually.CompletesAsync("the client disconnects", connected.Next);
+        await Eventually.CompletesAsync("the client has moved", client.WhenConnectedAsync());
+
+        Assert.Same(leader, _ensemble.ServerOf(client));
+    }
 
     [Fact]
     public async Task Session_fails_over_with_its_ephemeral_znodes_and_watches_when_its_follower_crashes()

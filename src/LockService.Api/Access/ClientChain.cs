@@ -91,7 +91,11 @@ internal sealed class ClientChain
             }
 
             // RFC 8446, 4.4.2.2: a client proves its identity with a signature. The chain does not check the key usage of its leaf.
-            if (_certificate.Extensions.OfType<X509KeyUsageExtension>().Any(usage => !usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature)))
+            if (
+                _certificate
+                    .Extensions.OfType<X509KeyUsageExtension>()
+                    .Any(usage => !usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature))
+            )
             {
                 return new Verification(authorities, now, "its key usage does not include digital signatures");
             }

@@ -34,7 +34,10 @@ internal sealed record SigningKeys(IList<SigningKey> Keys, string? Issuer)
     internal SigningKeys Reusing(SigningKeys? previous) =>
         this with
         {
-            Keys = [.. Keys.Select(key => key with { Key = previous?.Keys.FirstOrDefault(old => AreSame(old.Key, key.Key))?.Key ?? key.Key })],
+            Keys =
+            [
+                .. Keys.Select(key => key with { Key = previous?.Keys.FirstOrDefault(old => AreSame(old.Key, key.Key))?.Key ?? key.Key }),
+            ],
         };
 
     private static bool AreSame(SecurityKey one, SecurityKey other) =>

@@ -40,15 +40,17 @@ internal static class ServiceEndpoints
 
     /// <summary>Get the instance's status</summary>
     /// <remarks>
-    /// Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.
+    /// Returns the version, the instance id, and the state of the ZooKeeper connection and of each ZooKeeper server. It also
+    /// works while ZooKeeper is unavailable.
     /// </remarks>
     private static Ok<StatusReply> GetStatus(Coordination coordination)
     {
         StoreStatus store = coordination.Status;
         long? timeout = (long?)store.SessionTimeout?.TotalMilliseconds;
-        var zooKeeper = new ZooKeeperReply(store.SessionState, store.SessionId, timeout, store.Server, store.Ensemble);
+        ZooKeeperServerReply[] ensemble = [.. store.Ensemble.Select(server => new ZooKeeperServerReply(server.Address, server.StateName))];
+        var zooKeeper = new ZooKeeperReply(store.SessionState, store.SessionId, timeout, store.Server, ensemble);
         return TypedResults.Ok(
-            new StatusReply(ContractDocument.Version, coordination.InstanceId, store.Draining, zooKeeper)
+            new StatusReply(ContractDocument.Version, coordination.InstanceId, store.Draining, zooKeeper, store.Connected)
             {
                 DiskFull = coordination.IsDiskFull ? true : null,
             }

@@ -4,12 +4,14 @@ using LockService.Recipes.Queues.Listing;
 using LockService.Store;
 using LockService.Store.Quotas;
 using LockService.Store.Requests;
+using LockService.Store.Sessions;
 using LockService.Store.Telemetry;
 
 namespace LockService.Recipes.Hosting;
 
 /// <summary>Gauges for an instance's current usage and limits. They are evaluated only when metrics are collected.</summary>
 internal sealed class InstanceMetrics(
+    SessionManager sessions,
     QueueStatistics statistics,
     LeaseObserver leases,
     StoreQuotas quotas,
@@ -23,6 +25,7 @@ internal sealed class InstanceMetrics(
         const string message = "{message}";
         const string name = "{name}";
         const string caller = "{request}";
+        sessions.Servers.AddTo(meter);
         meter.CreateObservableGauge(
             "lockservice.leases.tracked",
             () => leases.Count,

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using LockService.Store.Background;
 using LockService.ZooKeeper;
@@ -15,20 +14,15 @@ namespace LockService.Store.Sessions;
 /// learns from its status when they are gone.
 /// </para>
 /// <para>
-/// Unless the store is embedded, two more loops run. One follows changes to the server list, and admits a session for use only if
-/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The other runs the <see cref="CommitProbe"/>.
+/// Unless the store is embedded, three more loops run. One follows changes to the server list, and admits a session for use only if
+/// <see cref="EnsembleGuard"/> finds no server with other data and the store is still the same. The others run the <see cref="CommitProbe"/>
+/// and the <see cref="OutageLog"/>.
 /// </para>
 /// </remarks>
 internal sealed partial class SessionManager : IAsyncDisposable
 {
     /// <summary>How long a reply may take on a session from <see cref="OpenForLargeReplies"/>.</summary>
     internal static readonly TimeSpan LargeReplyTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>
-    /// A disconnection that lasts longer than this counts as an outage, during which holders could not renew their leases. Shorter
-    /// disconnections, such as a switch to another server, are ignored.
-    /// </summary>
-    private static readonly TimeSpan s_outage = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause before another attempt after a <see cref="StoreRefusal"/>, which only an operator can fix.</summary>
     private static readonly TimeSpan s_rejectedPause = TimeSpan.FromSeconds(5);
@@ -44,6 +38,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
     private readonly BackgroundLoop _following = new();
     private readonly BackgroundLoop _supervising = new();
     private readonly BackgroundLoop _probing = new();
+    private readonly BackgroundLoop _reporting = new();
     private readonly TaskCompletionSource _storeReplaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly EnsemblePin _pin = new();
     private readonly CommitProbe _probe;
@@ -57,10 +52,6 @@ internal sealed partial class SessionManager : IAsyncDisposable
     private volatile StoreRefusal? _refusal;
     private TaskCompletionSource<ZooKeeperClient> _nextAdmission = NewSignal();
     private TaskCompletionSource<ZooKeeperClient> _replaced = NewSignal();
-    private Outages _outages;
-
-    /// <summary>When this instance started, or last stopped using a session because of the ensemble check.</summary>
-    private long _refusingSince;
     private volatile bool _hasLayout;
 
     /// <summary>The id of the store at which the first session was admitted.</summary>
@@ -74,18 +65,25 @@ internal sealed partial class SessionManager : IAsyncDisposable
         _options = options;
         _clock = clock;
         _logs = logs;
-        _refusingSince = clock.GetTimestamp();
-        _outages = new Outages(TimeSpan.Zero, _refusingSince);
+        Outages = new OutageHistory(clock);
         _refusals = new RefusalLog(clock, logs.CreateLogger<RefusalLog>());
-        _probe = new CommitProbe(options.StoreDeadline, clock, logs.CreateLogger<CommitProbe>());
+        _probe = new CommitProbe(options.StoreDeadline, OnProbeChanged, clock);
         _servers = options.ZooKeeper;
+        Servers = new ServerMonitor(
+            () => options.InProcess is null ? _servers.Servers : [],
+            options.Tls,
+            clock,
+            logs.CreateLogger<ServerMonitor>()
+        );
         _mayBeReconfigured = options.FollowsReconfiguration;
+        _guard = options.HasEnsemble ? new EnsembleGuard(options.Root) : null;
         _current = Open(ClientOptions());
         _following.RunAlways(s_rejectedPause, clock, FollowAsync, reason => Log.Failed(logs.CreateLogger<SessionManager>(), reason));
         Layout = CheckLayoutAsync(endLeases, _following.Stopping);
-        if (options.HasEnsemble)
+        if (_guard is not null)
         {
-            _guard = new EnsembleGuard(options.Root);
+            var log = new OutageLog(Outages, Servers, DescribeOutage, clock, logs.CreateLogger<OutageLog>());
+            _reporting.RunEvery(OutageLog.Interval, clock, log.CheckAsync);
             _probing.RunAlways(s_checkPause, clock, async stop => await _probe.RunAsync(await ConnectedAsync(stop), stop));
             _supervising.RunAlways(
                 s_checkPause,
@@ -99,17 +97,17 @@ internal sealed partial class SessionManager : IAsyncDisposable
     /// <summary>The current client, which may be disconnected. It is replaced when its session ends.</summary>
     internal ZooKeeperClient Current => _current;
 
-    /// <summary>Whether the current session has a connection to a server, and may be used.</summary>
-    internal bool IsConnected => IsUsable(_current) && _current.Status.State == SessionState.Connected;
-
-    /// <summary>Whether this instance can be expected to commit a write in time. Cheap enough to poll.</summary>
-    internal bool IsReady => IsConnected && !_probe.IsLate;
+    /// <summary>Whether this instance can be expected to commit a write in time. Any other time is an outage. Cheap enough to poll.</summary>
+    internal bool IsReady => CanCommit() && Outages.Current is null;
 
     /// <summary>Why the instance cannot use ZooKeeper, if waiting will not help; otherwise null.</summary>
     internal StoreRefusal? Refusal => IsConnected ? null : _refusal;
 
-    /// <summary>The outages that have ended so far. They extend the leases, because holders could not renew.</summary>
-    internal Outages Outages => Volatile.Read(ref _outages);
+    /// <summary>The times in which the instance was not ready.</summary>
+    internal OutageHistory Outages { get; }
+
+    /// <summary>The state of each ZooKeeper server. It has no servers if the store is embedded.</summary>
+    internal ServerMonitor Servers { get; }
 
     /// <summary>
     /// The result of checking the stored layout version (<see cref="StoreLayout"/>) after the first connection: null if this version of the
@@ -122,6 +120,9 @@ internal sealed partial class SessionManager : IAsyncDisposable
     /// and timers describe znodes of the old store, whose paths and versions the new store uses again (the ABA problem).
     /// </summary>
     internal Task StoreReplaced => _storeReplaced.Task;
+
+    /// <summary>Whether the current session has a connection to a server, and may be used.</summary>
+    private bool IsConnected => IsUsable(_current) && _current.Status.State == SessionState.Connected;
 
     /// <summary>Opens the first session and starts to supervise it. Returns at once, whether or not ZooKeeper is reachable.</summary>
     internal static SessionManager Connect(
@@ -167,12 +168,15 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _reporting.DisposeAsync();
         await _probing.DisposeAsync();
         await _supervising.DisposeAsync();
         await _following.DisposeAsync();
         await ((Task)Layout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _current.DisposeAsync();
     }
+
+    private bool CanCommit() => IsConnected && !_probe.IsLate;
 
     private bool IsUsable(ZooKeeperClient client) => _hasLayout && (_guard is null || _admitted == client);
 
@@ -203,6 +207,7 @@ internal sealed partial class SessionManager : IAsyncDisposable
                 StoreLayoutException? rejection = await StoreLayout.CheckAsync(await OpenedAsync(stop), _options.Root, endLeases, stop);
                 _hasLayout = rejection is null;
                 _refusal = null;
+                Outages.EndIf(CanCommit);
                 return rejection;
             }
             catch (RequestRejectedException e) when (StoreRefusal.Of(e.Code, _options.Root) is { } refusal)
@@ -307,8 +312,8 @@ internal sealed partial class SessionManager : IAsyncDisposable
             if (await check is { } conflict)
             {
                 Refuse(conflict);
-                _refusingSince = _admitted is null ? _refusingSince : _clock.GetTimestamp();
                 _admitted = null;
+                Outages.Begin(_clock.GetTimestamp());
             }
             else
             {
@@ -334,25 +339,35 @@ internal sealed partial class SessionManager : IAsyncDisposable
                 _storeReplaced.SetResult();
                 return;
             }
-
-            // Holders could not renew while the session was waiting for its admission.
-            CountOutage(_admitted is null ? _refusingSince : client.Status.Since);
         }
 
         _admitted = client;
         _refusal = null;
+        Outages.EndIf(CanCommit);
         Interlocked.Exchange(ref _nextAdmission, NewSignal()).SetResult(client);
     }
 
-    /// <summary>Records that ZooKeeper could not be used from the given timestamp until now.</summary>
-    private void CountOutage(long since)
+    private void OnProbeChanged(long sentAt)
     {
-        TimeSpan length = _clock.GetElapsedTime(since);
-        if (length > s_outage)
+        if (_probe.IsLate)
         {
-            ImmutableInterlocked.Update(ref _outages, earlier => new Outages(earlier.Total + length, _clock.GetTimestamp()));
+            Outages.Begin(sentAt);
+        }
+        else
+        {
+            Outages.EndIf(CanCommit);
         }
     }
+
+    /// <returns>Null if nothing has failed yet, or if a refusal is the cause, which <see cref="RefusalLog"/> reports.</returns>
+    private string? DescribeOutage() =>
+        _current.Status switch
+        {
+            _ when Refusal is not null => null,
+            { Failure: { } failure } => $"No connection to ZooKeeper: {failure.TrimEnd('.')}",
+            { Server: { } server } when _probe.IsLate => $"A write at {server} takes more than {_probe.Deadline.TotalMilliseconds} ms",
+            _ => null,
+        };
 
     private void Refuse(StoreRefusal refusal)
     {
@@ -362,27 +377,20 @@ internal sealed partial class SessionManager : IAsyncDisposable
 
     private async Task FollowAsync(CancellationToken stop)
     {
-        long? disconnectedAt = _clock.GetTimestamp();
         SessionStatus status = _current.Status;
         while (true)
         {
-            switch (status.State)
+            // The session may have reconnected by now, so go by this status instead of the current one.
+            if (status.State != SessionState.Connected)
             {
-                case SessionState.Connected when disconnectedAt is { } since:
-                    CountOutage(since);
-
-                    disconnectedAt = null;
-                    break;
-                case SessionState.Connecting:
-                    disconnectedAt ??= status.Since;
-                    break;
-                case SessionState.Ended:
-                    disconnectedAt ??= status.Since;
-                    status = await ReplaceAsync(status, stop);
-                    continue;
+                Outages.Begin(status.Since);
+            }
+            else
+            {
+                Outages.EndIf(CanCommit);
             }
 
-            status = await status.Next.WaitAsync(stop);
+            status = status.State == SessionState.Ended ? await ReplaceAsync(status, stop) : await status.Next.WaitAsync(stop);
         }
     }
 
@@ -441,8 +449,3 @@ internal sealed partial class SessionManager : IAsyncDisposable
         internal static partial void ConfigurationHidden(ILogger logger);
     }
 }
-
-/// <summary>The times during which an instance could not use ZooKeeper.</summary>
-/// <param name="Total">Their total length, each counted from the first request that got no reply.</param>
-/// <param name="LastEndedAt">The monotonic timestamp at which the last one ended, or at which the instance started.</param>
-internal sealed record Outages(TimeSpan Total, long LastEndedAt);

@@ -1,4 +1,5 @@
 using LockService.Store.Commit;
+using LockService.ZooKeeper;
 
 namespace LockService.Store.Turns;
 
@@ -19,8 +20,11 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
 
     private static readonly TimeSpan s_minLength = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>The longest time for which a crashed instance can delay the other writers of a resource.</summary>
-    private static readonly TimeSpan s_maxLength = TimeSpan.FromMilliseconds(250);
+    /// <summary>
+    /// Three round trips at the slowest server that a session does not leave. If the turns of an instance at such a server timed out, it
+    /// would starve. This is also the longest time for which a crashed instance can delay the other writers.
+    /// </summary>
+    private static readonly TimeSpan s_maxLength = 3 * SlowServers.Limit;
 
     private int _conflicts;
 

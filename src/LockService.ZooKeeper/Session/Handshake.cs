@@ -91,7 +91,7 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
         catch (Exception e)
             when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
         {
-            throw new SilentRefusalException(e);
+            throw new SilentRefusalException(e, mayExpectTls: options.Pin?.IsPinned != true);
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Numerics;
 using LockService.ZooKeeper.Protocol;
 using LockService.ZooKeeper.Transport;
 using Microsoft.Extensions.Logging;
@@ -50,9 +49,6 @@ internal sealed partial class SessionLoop : ClientSession
 
     /// <summary>The server to try next, if <see cref="Move"/> has dropped the connection.</summary>
     private ServerAddress? _moveTo;
-
-    /// <summary>The last server that was left as slow or timed out since the last connection. Waiting for it again would delay the failover.</summary>
-    private IPEndPoint? _silent;
     private long _disconnectedAt;
     private bool _stopped;
     private long? _connectedSince;
@@ -135,7 +131,7 @@ internal sealed partial class SessionLoop : ClientSession
                 server = chosen ?? _servers.Next(out roundEnded);
                 if (Options.Pin is { } pin)
                 {
-                    pin.Check(AskSrvr(server, pin.IsPinned && chosen is null ? ModeLimit() : AttemptLimit()), () => AskOthers(server));
+                    pin.Check(AskSrvr(server, pin.IsPinned && chosen is null ? ModeLimit() : AttemptLimit()));
                 }
 
                 end = WithConnection(server, AttemptLimit(), connection => Establish(connection) ?? Serve(connection, server.Host));
@@ -180,35 +176,9 @@ internal sealed partial class SessionLoop : ClientSession
 
     private string AskSrvr(ServerAddress server, TimeSpan limit) => WithConnection(server, limit, connection => connection.Ask("srvr"u8));
 
-    private List<string> AskOthers(ServerAddress server)
-    {
-        List<string> responses = [];
-        foreach (
-            ServerAddress other in _servers.Known.Where(other => !other.EndPoint.Equals(server.EndPoint) && !other.EndPoint.Equals(_silent))
-        )
-        {
-            try
-            {
-                responses.Add(AskSrvr(other, ModeLimit()));
-            }
-            catch (Exception e) when (IsConnectionFailure(e))
-            {
-                // An ensemble must work while a server is down.
-            }
-        }
-
-        return responses;
-    }
-
     private void Report(IPEndPoint? server, Exception failure)
     {
-        bool isMoving = Volatile.Read(ref _moveTo) is not null;
-        if (isMoving || failure is SocketException { SocketErrorCode: SocketError.TimedOut })
-        {
-            _silent = server;
-        }
-
-        if (Stopped || isMoving)
+        if (Stopped || Volatile.Read(ref _moveTo) is not null)
         {
             return;
         }
@@ -222,9 +192,9 @@ internal sealed partial class SessionLoop : ClientSession
                 Log.TlsFailed(_logger, server, failure.Message);
             }
         }
-        else if (BitOperations.IsPow2(_losses))
+        else if (_losses == 1)
         {
-            // Log only the 1st, 2nd, 4th, 8th... failure, because an outage causes about one failure per second.
+            // An outage causes about one failure per second, so log only the first. The status has the latest.
             if (Options.InProcess is null)
             {
                 Log.ConnectionLost(_logger, server?.ToString() ?? "any address", Identity.Id, failure.Message);
@@ -344,7 +314,6 @@ internal sealed partial class SessionLoop : ClientSession
             Identity.Timeout.TotalMilliseconds
         );
         _losses = 0;
-        _silent = null;
         _hasReportedTls = false;
         SetStatus(new SessionStatus(SessionState.Connected, connection.Server, null, Options.Clock.GetTimestamp()) { Host = host });
         var writer = new ConnectionWriter(connection, Requests, Liveness, Options, Identity.Timeout / 3);

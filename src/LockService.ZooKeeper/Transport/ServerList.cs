@@ -24,14 +24,6 @@ internal sealed class ServerList
     /// <summary>The number of host names.</summary>
     internal int Count => _servers.Length;
 
-    /// <summary>The distinct addresses that are known without a lookup.</summary>
-    internal IEnumerable<ServerAddress> Known =>
-        _servers
-            .SelectMany(server =>
-                _names.Known(server.Host).Select(address => new ServerAddress(server.Host, new IPEndPoint(address, server.Port)))
-            )
-            .DistinctBy(server => server.EndPoint);
-
     /// <summary>Replaces the servers, starting with the next call to <see cref="Next"/>. May be called from any thread.</summary>
     internal void Replace(IReadOnlyList<ServerName> servers) => Interlocked.Exchange(ref _replacement, Shuffled(servers));
 

@@ -90,7 +90,11 @@ public sealed class TokenTests(KeyedService service)
     [InlineData("key_ops", """["sign","verify"]""", null)]
     [InlineData("key_ops", """["deriveKey"]""", "no current signing key")]
     [InlineData("key_ops", "[]", "no current signing key")]
-    public async Task Key_verifies_tokens_only_if_it_is_published_for_that_operation_and_algorithm(string field, string value, string? reason)
+    public async Task Key_verifies_tokens_only_if_it_is_published_for_that_operation_and_algorithm(
+        string field,
+        string value,
+        string? reason
+    )
     {
         using var restricted = new TokenIssuer("restricted");
         using var added = new TokenIssuer("added");

@@ -52,10 +52,13 @@ public sealed class OutageTests() : InProcessClusterTests(1, "--LockService:Stor
         JsonObject status = (await Caller.GetAsync("/v1/status")).Expect(200).Json;
 
         JsonObject zooKeeper = status["zooKeeper"]!.AsObject();
-        Assert.Equal(["version", "instanceId", "draining", "zooKeeper"], status.Select(member => member.Key));
+        Assert.Equal(["version", "instanceId", "draining", "zooKeeper", "ready"], status.Select(member => member.Key));
         Assert.Equal(["state", "sessionId", "sessionTimeoutMs", "server", "ensemble"], zooKeeper.Select(member => member.Key));
         Assert.Equal("connected", (string)zooKeeper["state"]!);
-        Assert.Equal(Cluster.ZooKeeper.ConnectString, (string)zooKeeper["ensemble"]![0]!);
+        Assert.Equal(Cluster.ZooKeeper.ConnectString, (string)zooKeeper["ensemble"]![0]!["address"]!);
+        await Eventually.TrueAsync("the server's state is known", async () =>
+            (string)(await Caller.GetAsync("/v1/status")).Json["zooKeeper"]!["ensemble"]![0]!["state"]! == "standalone"
+        );
     }
 
     /// <summary>

@@ -126,7 +126,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         Coordination fixedList = Start(retired.ConnectString, options => options with { FollowsReconfiguration = false });
         await following.Counters.IncrementAsync("c", new IncrementOptions(), default);
         await fixedList.Counters.IncrementAsync("c", new IncrementOptions(), default);
-        Assert.Equal([retired.ConnectString], fixedList.Status.Ensemble);
+        Assert.Equal([retired.ConnectString], fixedList.Status.Ensemble.Select(server => server.Address));
         await fixedList.DisposeAsync();
 
         await using var admin = new ZooKeeperClient(
@@ -143,7 +143,7 @@ public sealed class EnsembleGuardTests : IAsyncLifetime
         // An observer can join before it runs. Only the watch can report it, and the next session must know it too.
         string added = $"127.0.0.1:{FreePort.Next()}";
         await admin.ReconfigureAsync([$"server.9=127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:observer;{added}"], []);
-        await Eventually.TrueAsync("the new server is known", () => following.Status.Ensemble.Contains(added));
+        await Eventually.TrueAsync("the new server is known", () => following.Status.Ensemble.Any(server => server.Address == added));
         await leader.KillSessionAsync(following.Get<SessionManager>().Current);
         Assert.Equal(2, (await following.Counters.GetAsync("c", default))!.Value);
     }

@@ -16,19 +16,20 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
         {
             ZooKeeper = ConnectString.Parse(proxy.ConnectString),
             SessionTimeout = TimeSpan.FromSeconds(4),
+            StoreDeadline = TimeSpan.FromMinutes(1),
         };
         await using var sessions = SessionManager.Connect(options, TimeProvider.System, NullLoggerFactory.Instance);
         ZooKeeperClient client = await sessions.ConnectedAsync(default);
-        long before = sessions.Outages.LastEndedAt;
+        await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
+        TimeSpan before = sessions.Outages.Total;
         Task lost = client.Status.Next;
 
         // The stalled connection stays silent until the client's read timeout, and the client then reconnects
-        // within milliseconds. The time without a connection is too short to count as an outage. The outage is recorded only if the silent
-        // time before the timeout is counted too.
+        // within milliseconds. So the outage is long only if the silent time before the timeout is counted too.
         proxy.Stall();
         await Eventually.CompletesAsync("the connection times out", lost);
         proxy.Resume();
 
-        await Eventually.TrueAsync("the outage is counted", () => sessions.Outages.LastEndedAt > before);
+        await Eventually.TrueAsync("the outage is counted", () => sessions.Outages.Total - before > TimeSpan.FromSeconds(1));
     }
 }

@@ -39,8 +39,10 @@ public sealed class SlowServerTests : IAsyncLifetime
         await _server.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Session_moves_to_the_only_fast_server_and_the_slow_server_is_logged()
+    [Theory]
+    [InlineData(3000)]
+    [InlineData(600)]
+    public async Task Session_moves_to_the_only_fast_server_and_the_slow_server_is_logged(int delayMs)
     {
         long session = _sessions.Current.SessionId;
         int? slow = ConnectedPort;
@@ -48,7 +50,7 @@ public sealed class SlowServerTests : IAsyncLifetime
 
         foreach (Link link in _links.Except([fast]))
         {
-            link.Delay(TimeSpan.FromSeconds(3), ProxyDirections.ToClient);
+            link.Delay(TimeSpan.FromMilliseconds(delayMs), ProxyDirections.ToClient);
         }
 
         await Eventually.TrueAsync("the instance is ready at the fast server", () => ConnectedPort == fast.Port && _sessions.IsReady);
@@ -61,6 +63,7 @@ public sealed class SlowServerTests : IAsyncLifetime
     {
         SessionStatus connection = _sessions.Current.Status;
         Link own = _links.Single(link => link.Port == ConnectedPort);
+        TimeSpan earlierOutages = _sessions.Outages.Total;
 
         foreach (Link link in _links.Except([own]).Append(own))
         {
@@ -71,5 +74,6 @@ public sealed class SlowServerTests : IAsyncLifetime
         own.Heal();
         await Eventually.TrueAsync("the instance is ready again", () => _sessions.IsReady);
         Assert.Same(connection, _sessions.Current.Status);
+        Assert.True(_sessions.Outages.Total - earlierOutages > TimeSpan.FromSeconds(0.9), "The unready time must count as an outage.");
     }
 }

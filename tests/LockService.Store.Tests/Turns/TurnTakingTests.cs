@@ -62,6 +62,21 @@ public sealed class TurnTakingTests
             Assert.InRange(latencies[1].Max(), 0, 20 * 40);
         });
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1.2)]
+    public Task Instance_at_a_server_that_is_not_slow_enough_to_leave_is_not_starved(double partOfLimit) =>
+        Scenario.RunAsync(async site =>
+        {
+            // A session stays slightly beyond the limit, because the comparison with other servers takes time too.
+            double slowMs = partOfLimit * ZooKeeper.SlowServers.Limit.TotalMilliseconds;
+
+            // An increment that misses its deadline throws.
+            List<double>[] latencies = await MeasureAsync(site, "counter", roundTripsMs: [20, slowMs], TimeSpan.FromSeconds(6));
+
+            Assert.All(latencies, Assert.NotEmpty);
+        });
+
     [Fact]
     public Task Turn_of_a_crashed_instance_times_out() =>
         Scenario.RunAsync(async site =>

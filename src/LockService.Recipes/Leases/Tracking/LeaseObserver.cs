@@ -78,8 +78,6 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
         _alarm = new Alarm(clock, s_tick, OnTick, LogFailure);
     }
 
-    private bool IsConnected => _sessions.IsConnected;
-
     /// <summary>Tracks a lease, lock delay or placeholder that this instance has read. Ignores a znode without a TTL.</summary>
     internal void Track(string path, NodeData node, LeaseRecord record) =>
         Track(path, node.Stat.Version, new HeldLease(record, node.Stat.CreatedZxid), node.Stat.ModifiedAt, isCached: false);
@@ -135,7 +133,7 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
     /// <returns>The time of the next tick; null if no lease is scheduled.</returns>
     private long? OnTick(long now)
     {
-        if (IsConnected)
+        if (_sessions.IsReady)
         {
             foreach (List<TrackedLease> batch in TakeDue(now, MaxBatchSize))
             {
@@ -214,9 +212,9 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
     {
         try
         {
-            // Do not expire a lease while disconnected, because its holder may be unable to renew. The end of the outage extends the
+            // Do not expire a lease during an outage, because its holder may be unable to renew. The end of the outage extends the
             // lease's countdown.
-            if (IsConnected && !_alarm.Stopping.IsCancellationRequested && ConfirmExpired(lease) is { } node)
+            if (_sessions.IsReady && !_alarm.Stopping.IsCancellationRequested && ConfirmExpired(lease) is { } node)
             {
                 await lease.Handler.ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
             }

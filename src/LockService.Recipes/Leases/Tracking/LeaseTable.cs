@@ -44,11 +44,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// </summary>
     private static readonly TimeSpan s_sharedClockPollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The time that a holder needs after an outage: for its next retry, and for a proxy to notice that the instance is ready.
-    /// </summary>
-    private static readonly TimeSpan s_timeToRenew = TimeSpan.FromSeconds(5);
-
     private static readonly Comparer<TrackedLease> s_byDueTime = Comparer<TrackedLease>.Create(
         (lease, other) => (lease.Due, lease.Number).CompareTo((other.Due, other.Number))
     );
@@ -635,21 +630,12 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
     /// <summary>When the lease expires unless it is renewed.</summary>
     /// <remarks>
-    /// A holder cannot renew during an outage, so the countdown stands still, and afterwards leaves at least <see cref="s_timeToRenew"/>.
-    /// Restarting the TTL instead would let short, repeated outages keep a dead holder's lease forever. No lease has more than one TTL
-    /// left after an outage. A lock delay is never renewed, so outages do not affect it.
+    /// A holder cannot renew during an outage, so the countdown stands still. A lock delay is never renewed, so outages do not affect it.
     /// </remarks>
     private long CountdownEnd(TrackedLease lease)
     {
         long end = lease.Since + Ticks(lease.Left ?? lease.Ttl);
-        if (lease.IsDelay)
-        {
-            return end;
-        }
-
-        (TimeSpan total, long lastEndedAt) = sessions.Outages;
-        long extended = Math.Max(end + Ticks(total - lease.EarlierOutages), lastEndedAt + Ticks(s_timeToRenew));
-        return Math.Max(end, Math.Min(extended, lastEndedAt + Ticks(lease.Ttl)));
+        return lease.IsDelay ? end : sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
     }
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);

@@ -55,8 +55,8 @@ internal sealed class FaultTimeline
     /// <summary>
     /// Returns the end time of every disruption that overlaps the interval, or that ended less than <see cref="Reconnecting"/> before it. A
     /// disruption is a fault, the warm-up, or a ZooKeeper write outage (<see cref="Silences"/>) of more than a second. Such an outage
-    /// counts because it makes the instances restart the TTLs of their leases. It can happen without a fault, for example when the zxid
-    /// counter overflows and forces a leader election.
+    /// counts because it can make the instances unready, and unready time counts towards no TTL. An instance that stays connected is never
+    /// unready for a shorter one. It can happen without a fault, for example on an overloaded machine.
     /// </summary>
     internal IEnumerable<TimeSpan> BrokenUntil(TimeSpan since, TimeSpan until) =>
         from broken in Faults

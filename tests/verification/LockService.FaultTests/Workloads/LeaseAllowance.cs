@@ -5,9 +5,9 @@ namespace LockService.FaultTests.Workloads;
 
 /// <summary>Computes the permitted overshoot of a lease: how long after the lease's expiry the next waiter may receive its grant.</summary>
 /// <remarks>
-/// The limit is normally one second, plus any time in which ZooKeeper was unresponsive. A lease that overlapped a fault gets more. Holders
-/// cannot renew during an outage, so the instances suspend every countdown, and such a lease may last up to one full TTL beyond the
-/// recovery.
+/// The limit is normally one second, plus any time in which ZooKeeper was unresponsive. A lease that overlapped a fault gets more. An
+/// instance suspends every countdown while it is unready, and a crash loses its countdowns, so such a lease may last up to one full TTL
+/// beyond the recovery.
 /// </remarks>
 internal static class LeaseAllowance
 {
