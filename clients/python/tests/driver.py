@@ -42,8 +42,8 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             await result(leases[name].lost.wait())
         case "release":
             await result(leases[name].release())
-        case "resign":
-            await result(leases[name].resign(successor=step["successor"]))
+        case "reopen":
+            await result(leases[name].reopen())
         case "transact":
             release = {"release": {"leaseId": leases[name].lease_id}}
             return {"succeeded": (await result(client.transaction([release]))).succeeded}
@@ -57,13 +57,14 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
             return dict(vars(await result(client.config(step["key"]).get())))
         case "enqueue":
             await result(client.queue(name).enqueue(step["body"]))
+        case "ack":
+            (message,) = await result(client.queue(name).dequeue())
+            await result(client.queue(name).ack(message))
         case "work":
             return {"bodies": await consume(client, step)}
         case "take":
             limit = client.rate_limit(name, step["limit"], step["windowMs"] / 1000)
             return dict(vars(await result(limit.take(wait=wait))))
-        case "pass":
-            return dict(vars(await result(client.fence(name).pass_(step["fencingToken"]))))
         case "locks":
             return {"names": [lock.name for lock in await result(client.locks(step.get("prefix")))]}
     return {}
@@ -123,7 +124,7 @@ async def main() -> None:
             else:
                 answer = await execute_cancellable(client, step)
         except ServiceError as error:
-            answer = {"error": type(error).__name__, "code": error.code}
+            answer = {"error": type(error).__name__, "code": error.code, "message": str(error)}
             if error.retry_after is not None:
                 answer["retryAfterMs"] = error.retry_after * 1000
         except Exception as error:

@@ -21,6 +21,21 @@ async def test_calls_run_concurrently(service: LocalService) -> None:
 
 
 @async_test
+async def test_many_unlimited_waits_do_not_block_a_holder(client: Client, service: LocalService) -> None:
+    async with AsyncClient(service.url) as async_client:
+        lock = async_client.lock("async-crowded", ttl=3600, wait=math.inf)
+
+        async def take_turn() -> None:
+            await (await lock.acquire()).release()
+
+        async with lock as lease:
+            turns = asyncio.gather(*(take_turn() for _ in range(120)))
+            await asyncio.to_thread(eventually, lambda: client.lock(lock.name).get().queue_length == 120)
+            await lease.renew()
+        await turns
+
+
+@async_test
 async def test_loss_cancels_the_block_but_not_the_task(service: LocalService) -> None:
     async with AsyncClient(service.url) as client:
         with pytest.raises(LeaseLost):

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from lockservice import Client, Leadership, LeaseLost, LockHeld
+from lockservice import AlreadyRan, Client, Leadership, LeaseLost, LockHeld
 from lockservice.testing import LocalService
 
 from .support import TIMEOUT, eventually, renewed
@@ -29,21 +29,32 @@ def test_held_lock_raises_lock_held_with_its_holders(client: Client) -> None:
     assert len(error.value.problem["holders"]) == 1
 
 
-def test_multilock_holds_all_its_locks(client: Client) -> None:
-    with client.multilock(["b", {"name": "a", "mode": "shared"}]) as lease:
-        assert lease.locks == ["a", "b"]
+def test_shared_lock_admits_only_other_shared_holders(client: Client) -> None:
+    with client.lock("readers", mode="shared"):
         with pytest.raises(LockHeld):
-            client.lock("b").acquire()
-        client.lock("a", mode="shared").acquire().release()
-    assert not client.lock("b").get().held
+            client.lock("readers").acquire()
+        client.lock("readers", mode="shared").acquire().release()
+    assert not client.lock("readers").get().held
 
 
 def test_min_hold_keeps_lock_unavailable_unless_reopened(client: Client) -> None:
     lock = client.lock("daily", min_hold=3600)
     lock.acquire().reopen()
     lock.acquire().release()
-    with pytest.raises(LockHeld):
+    with pytest.raises(AlreadyRan):
         lock.acquire()
+    with pytest.raises(LockHeld):
+        client.lock("daily").acquire()
+
+
+def test_unlimited_wait_with_min_hold_ends_when_the_holder_has_run_the_job(client: Client) -> None:
+    lock = client.lock("nightly", min_hold=3600, wait=math.inf)
+    with ThreadPoolExecutor() as threads, lock as lease:
+        waiter = threads.submit(lock.acquire)
+        eventually(lambda: lock.get().queue_length == 1)
+    error = waiter.exception()
+    assert isinstance(error, AlreadyRan)
+    assert error.problem["fencingToken"] == lease.fencing_token
 
 
 def test_waiter_gets_lock_after_release(client: Client) -> None:
@@ -135,8 +146,8 @@ def test_lease_that_its_holder_ends_inside_the_block_is_not_lost(client: Client)
     with lock as lease:
         client.transaction([{"release": {"leaseId": lease.lease_id}}])
         assert not lease.is_held
-    with client.election("ended") as leadership:
-        leadership.resign()
+    with lock as lease:
+        lease.reopen()
 
 
 def test_block_can_end_on_another_thread(client: Client) -> None:
@@ -230,10 +241,10 @@ def test_stop_ends_both_the_leader_and_the_standby(client: Client) -> None:
     client.election("stopped", wait=TIMEOUT).campaign()
 
 
-def test_resignation_of_deposed_leader_signals_the_loss(client: Client) -> None:
-    election = client.election("resigned-too-late", ttl=3600)
-    leadership = election.campaign()
-    election.depose()
+def test_reopen_of_a_revoked_lock_signals_the_loss(client: Client) -> None:
+    lock = client.lock("reopened-too-late", ttl=3600)
+    lease = lock.acquire()
+    lock.force_release()
     with pytest.raises(LeaseLost):
-        leadership.resign()
-    assert leadership.lost.is_set()
+        lease.reopen()
+    assert lease.lost.is_set()

@@ -1,7 +1,5 @@
 """Exercises every primitive against the real service."""
 
-from concurrent.futures import ThreadPoolExecutor
-
 import pytest
 
 from lockservice import (
@@ -13,21 +11,19 @@ from lockservice import (
     NotFound,
     PreconditionFailed,
     RateLimited,
-    StaleToken,
 )
 
-from .support import TIMEOUT
+from .support import TIMEOUT, eventually
 
 
-def test_semaphore_limits_permits_and_pool_assigns_members(client: Client) -> None:
+def test_semaphore_limits_permits_and_keeps_a_permanent_limit(client: Client) -> None:
     with client.semaphore("permits", limit=2, permits=2), pytest.raises(NoPermits):
         client.semaphore("permits", limit=2).acquire()
-    pool = client.semaphore("pool")
-    pool.set(members=["a", "b"])
-    with pool as lease:
-        assert lease.members == ["a"]
-        assert pool.get().available == 1
-    pool.remove()
+    permanent = client.semaphore("permanent")
+    permanent.set(2)
+    with permanent as lease:
+        assert (lease.permits, permanent.get().available) == (1, 1)
+    permanent.remove()
 
 
 def test_election_has_one_leader(client: Client) -> None:
@@ -39,7 +35,7 @@ def test_election_has_one_leader(client: Client) -> None:
     leader = election.get().leader
     assert leader
     assert ("a", {"port": 7000}, leadership.fencing_token) == (leader.candidate, leader.value, leader.term)
-    leadership.resign()
+    leadership.release()
     assert election.get().leader is None
     election.campaign()
     election.depose(reason="a test")
@@ -56,13 +52,6 @@ def test_group_members_share_partitions(client: Client) -> None:
         assert len(share.assigned) + len(second.assignment(4).assigned) == 4
         group.remove("b", reason="a test")
         assert [item.member for item in group.get().members] == ["a"]
-
-
-def test_barrier_releases_participants_together(client: Client) -> None:
-    barrier = client.barrier("barrier")
-    with ThreadPoolExecutor() as threads:
-        generations = list(threads.map(lambda name: barrier.arrive(name, 2, wait=TIMEOUT), ["a", "b"]))
-    assert generations[0] == generations[1]
 
 
 def test_counter_enforces_bounds_and_versions(client: Client) -> None:
@@ -82,6 +71,19 @@ def test_counter_enforces_bounds_and_versions(client: Client) -> None:
         counter.get()
 
 
+def test_counter_with_a_ttl_expires(client: Client) -> None:
+    counter = client.counter("expiring")
+    counter.increment(ttl=3600)
+    with pytest.raises(CounterOutOfRange) as error:
+        counter.increment(max=1)
+    assert error.value.problem["expiresInMs"] > 0
+    assert 3000 < (counter.get().expires_in or 0) <= 3600
+    assert counter.set(5).expires_in is None
+    counter.set(5, ttl=0.001)
+    eventually(lambda: not client.counters("expiring"))
+    assert counter.increment() == 1
+
+
 def test_delimiter_lists_one_level_of_names(client: Client) -> None:
     for name in ("shop/visitors", "shop/orders/1", "shop/orders/2"):
         client.counter(name).increment()
@@ -91,13 +93,12 @@ def test_delimiter_lists_one_level_of_names(client: Client) -> None:
 
 
 def test_refunded_rate_limit_can_be_taken_again(client: Client) -> None:
-    limit = client.rate_limit("given-back", 1, period="month")
+    limit = client.rate_limit("given-back", 1, window=3600)
     limit.take()
     limit.give_back()
     assert limit.take().remaining == 0
     with pytest.raises(RateLimited):
-        client.take_rate_limits([{"name": name, "limit": 1, "period": "month"} for name in ("untouched", "given-back")])
-    assert client.rate_limit("untouched", 1, period="month").take().remaining == 0
+        limit.take()
 
 
 def test_config_round_trips_values_and_checks_preconditions(client: Client) -> None:
@@ -136,14 +137,6 @@ def test_once_does_not_publish_after_its_lease_was_lost(client: Client) -> None:
         turn.publish("partial")
     with client.once("unfinished") as turn:
         assert turn.is_loader
-
-
-def test_fence_rejects_stale_token(client: Client) -> None:
-    fence = client.fence("fence")
-    fence.pass_(2)
-    with pytest.raises(StaleToken):
-        fence.pass_(1)
-    assert fence.get().highest == 2
 
 
 def test_transaction_applies_operations_only_if_conditions_hold(client: Client) -> None:

@@ -19,7 +19,7 @@ def test_messages_can_be_dequeued_and_settled_manually(client: Client) -> None:
     queue = client.queue("by-hand")
     queue.enqueue("x", priority=9)
     (message,) = queue.dequeue(10, wait=TIMEOUT)
-    queue.nack(message)
+    queue.nack(message, delay=0)
     (message,) = queue.dequeue(10, wait=TIMEOUT)
     assert message.delivery_count == 2
     queue.ack(message)
@@ -50,20 +50,6 @@ def test_single_messages_can_be_inspected_and_changed(client: Client) -> None:
     assert queue.dequeue() == []
     assert not queue.resume().paused
     assert queue.purge("all") == 1
-
-
-def test_schedule_enqueues_messages(client: Client) -> None:
-    schedule = client.schedule("often")
-    schedule.set("scheduled", NewMessage("x", priority=9), every=1)
-    (message,) = client.queue("scheduled").dequeue(wait=TIMEOUT)
-    assert (message.body, message.priority) == ("x", 9)
-    assert [item.name for item in client.schedules("often")] == ["often"]
-    assert message.scheduled_at is not None
-    assert schedule.pause().next_at is None
-    assert schedule.resume().state == "active"
-    schedule.remove()
-    with pytest.raises(NotFound):
-        schedule.get()
 
 
 def test_message_is_redelivered_after_its_handler_fails(client: Client, caplog: pytest.LogCaptureFixture) -> None:

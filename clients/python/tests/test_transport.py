@@ -45,6 +45,34 @@ def test_release_whose_response_is_lost_does_not_count_as_a_lost_lease(client: C
     assert not client.lock("released").get().held
 
 
+def test_reopen_and_nack_whose_responses_are_lost_count_as_done(proxy: FaultyProxy) -> None:
+    with Client(proxy.url) as client:
+        with client.lock("reopened", ttl=600, min_hold=3600) as lease:
+            proxy.drops_response_to = b"/release"
+            lease.reopen()
+        queue = client.queue("nacked-once")
+        queue.enqueue("x")
+        (message,) = queue.dequeue(wait=TIMEOUT)
+        proxy.drops_response_to = b"/nack"
+        queue.nack(message)
+    assert min(proxy.received.count(b"/release"), proxy.received.count(b"/nack")) >= 2
+
+
+def test_many_unlimited_waits_do_not_block_a_holder(client: Client) -> None:
+    def take_turn() -> None:
+        client.lock("crowded", wait=math.inf).acquire().release()
+
+    with ThreadPoolExecutor(120) as threads, client.lock("crowded", ttl=15) as lease:
+        turns = [threads.submit(take_turn) for _ in range(120)]
+        eventually(lambda: client.lock("crowded").get().queue_length == 120)
+        eventually(renewed(lease))
+        lease.renew()
+        # A release that timed out would let the lease expire instead.
+        lease.release()
+        assert not client.lock("crowded").verify(lease.fencing_token)
+    assert [turn.result() for turn in turns] == [None] * 120
+
+
 def test_renewal_fails_over_from_an_instance_that_hangs(proxy: FaultyProxy, service: LocalService) -> None:
     with Client([proxy.url, service.url]) as client, client.lock("failover", ttl=7) as lease:
         proxy.holds_responses = True
@@ -95,7 +123,6 @@ def unlimited_waits(client: Client, name: str) -> list[Callable[[], object]]:
         client.semaphore(name, limit=1, wait=math.inf).acquire,
         client.once(name, wait=math.inf).acquire,
         lambda: client.run_while_leader(name, lambda *_: "led"),
-        lambda: client.barrier(name).arrive("a", 2, wait=math.inf),
         lambda: client.counter(name).get(at_least=1, wait=math.inf),
         lambda: client.group(name).get(members=1, wait=math.inf),
         lambda: client.rate_limit(name, 1, window=60).take(wait=math.inf),
@@ -112,7 +139,6 @@ def satisfy_waits(client: Client, name: str) -> None:
     client.queue(name).enqueue(1)
     client.queue(f"{name}-consumed").enqueue(1)
     client.config(name).put(1)
-    client.barrier(name).arrive("b", 2, wait=TIMEOUT)
 
 
 @pytest.mark.parametrize(
@@ -151,7 +177,7 @@ def test_wait_beyond_the_limit_of_one_request_continues_with_further_requests(
         with pytest.raises(LockHeld):
             waiting.lock(name, wait=0.25).acquire()
         calls = [threads.submit(call) for call in unlimited_waits(waiting, name)]
-        for kind in ("semaphores", "once", "elections", "barriers", "counters", "groups"):
+        for kind in ("semaphores", "once", "elections", "counters", "groups"):
             path = f"/v1/{kind}/{name}".encode()
             eventually(lambda: proxy.received.count(path) >= 2)  # noqa: B023
         for lease in leases:

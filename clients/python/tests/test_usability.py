@@ -36,7 +36,6 @@ def test_validation_errors_use_python_names_and_seconds(client: Client) -> None:
         (TypeError, lambda client: client.lock("a", ttl="30")),
         (TypeError, lambda client: client.lock("a", wait=None)),
         (TypeError, lambda client: client.lock("a", wait=True)),
-        (TypeError, lambda client: client.multilock("ab")),
         (TypeError, lambda client: client.queue("a").enqueue_all("ab")),
         (TypeError, lambda client: client.queue("a").consume(print, stop=True)),
         (ValueError, lambda client: client.lock("a", wait=-1)),

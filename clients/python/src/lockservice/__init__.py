@@ -1,36 +1,30 @@
 """The Python client for LockService: locks, counters, queues and leader election across machines."""
 
-from ._async.barriers import AsyncBarrier
 from ._async.client import AsyncClient
 from ._async.config import AsyncConfig
 from ._async.counters import AsyncCounter
 from ._async.elections import AsyncElection, AsyncLeadership
-from ._async.fences import AsyncFence
 from ._async.groups import AsyncGroup, AsyncMembership
 from ._async.lease import AsyncLease
-from ._async.locks import AsyncLock, AsyncLockLease, AsyncMultilock, AsyncMultilockLease
+from ._async.locks import AsyncLock, AsyncLockLease
 from ._async.once import AsyncOnce, AsyncTurn
 from ._async.queues import AsyncQueue
 from ._async.rate_limits import AsyncRateLimit
-from ._async.schedules import AsyncSchedule
 from ._async.semaphores import AsyncPermitLease, AsyncSemaphore
 from ._leases.message import Message
-from ._sync.barriers import Barrier
 from ._sync.client import Client
 from ._sync.config import Config
 from ._sync.counters import Counter
 from ._sync.elections import Election, Leadership
-from ._sync.fences import Fence
 from ._sync.groups import Group, Membership
 from ._sync.lease import Lease
-from ._sync.locks import Lock, LockLease, Multilock, MultilockLease
+from ._sync.locks import Lock, LockLease
 from ._sync.once import Once, Turn
 from ._sync.queues import Queue
 from ._sync.rate_limits import RateLimit
-from ._sync.schedules import Schedule
 from ._sync.semaphores import PermitLease, Semaphore
 from .errors import (
-    BarrierIncomplete,
+    AlreadyRan,
     CounterOutOfRange,
     Forbidden,
     LeaseLost,
@@ -44,7 +38,6 @@ from .errors import (
     QueueFull,
     RateLimited,
     ServiceError,
-    StaleToken,
     TooFewMembers,
     Unauthorized,
     Unavailable,
@@ -52,29 +45,23 @@ from .errors import (
 from .models import ConfigValue, Event, NewMessage, TransactionResult
 
 __all__ = [
-    "AsyncBarrier",
+    "AlreadyRan",
     "AsyncClient",
     "AsyncConfig",
     "AsyncCounter",
     "AsyncElection",
-    "AsyncFence",
     "AsyncGroup",
     "AsyncLeadership",
     "AsyncLease",
     "AsyncLock",
     "AsyncLockLease",
     "AsyncMembership",
-    "AsyncMultilock",
-    "AsyncMultilockLease",
     "AsyncOnce",
     "AsyncPermitLease",
     "AsyncQueue",
     "AsyncRateLimit",
-    "AsyncSchedule",
     "AsyncSemaphore",
     "AsyncTurn",
-    "Barrier",
-    "BarrierIncomplete",
     "Client",
     "Config",
     "ConfigValue",
@@ -82,7 +69,6 @@ __all__ = [
     "CounterOutOfRange",
     "Election",
     "Event",
-    "Fence",
     "Forbidden",
     "Group",
     "Leadership",
@@ -93,8 +79,6 @@ __all__ = [
     "LockLease",
     "Membership",
     "Message",
-    "Multilock",
-    "MultilockLease",
     "NewMessage",
     "NoPermits",
     "NotElected",
@@ -108,10 +92,8 @@ __all__ = [
     "QueueFull",
     "RateLimit",
     "RateLimited",
-    "Schedule",
     "Semaphore",
     "ServiceError",
-    "StaleToken",
     "TooFewMembers",
     "TransactionResult",
     "Turn",

@@ -6,14 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-_TRANSIENT_CODES = (
-    "unreachable",
-    "idempotency-in-progress",
-    "overloaded",
-    "quota-exceeded",
-    "too-many-waiters",
-    "http-429",
-)
+_TRANSIENT_CODES = ("idempotency-in-progress", "overloaded", "quota-exceeded", "too-many-waiters")
 
 
 class ServiceError(Exception):
@@ -22,7 +15,8 @@ class ServiceError(Exception):
     Attributes:
         problem: The response body (RFC 9457), with the field names and units of the HTTP API. The field ``lost`` is
             left out, because it contains lease ids.
-        code: The stable error code, such as ``lock-held``. It is ``unreachable`` if there was no response.
+        code: The stable error code, such as ``lock-held``. It is ``unreachable`` if there was no response, and
+            ``http-404`` or similar if the response did not come from the service.
         status: The HTTP status, or 0 if there was no response.
         retry_after: Seconds after which a retry may succeed, if the service said so.
     """
@@ -43,13 +37,22 @@ class ServiceError(Exception):
     @property
     def is_transient(self) -> bool:
         """Whether the cause is an outage or overload. The client has already retried such errors."""
-        return self.code in _TRANSIENT_CODES or self.status in (502, 503, 504)
+        return self.code in _TRANSIENT_CODES or is_instance_failure(self)
 
 
 class LockHeld(ServiceError):
     """Another client holds the lock. ``problem["holders"]`` lists the holders."""
 
     codes = ("lock-held",)
+
+
+class AlreadyRan(ServiceError):
+    """Another client has run the job that a lock with ``min_hold`` guards, so skip this run.
+
+    ``problem["owner"]`` ran it with ``problem["fencingToken"]``. The hold ends in ``problem["availableInMs"]``.
+    """
+
+    codes = ("already-ran",)
 
 
 class NoPermits(ServiceError):
@@ -62,12 +65,6 @@ class NotElected(ServiceError):
     """Another candidate is the leader. ``problem["leader"]`` describes it."""
 
     codes = ("not-elected",)
-
-
-class BarrierIncomplete(ServiceError):
-    """Not all participants arrived in time. ``problem["arrived"]`` lists those that did."""
-
-    codes = ("barrier-incomplete",)
 
 
 class TooFewMembers(ServiceError):
@@ -94,14 +91,11 @@ class QueueFull(ServiceError):
     codes = ("queue-full",)
 
 
-class StaleToken(ServiceError):
-    """A higher fencing token has passed the fence. Do not write to the resource."""
-
-    codes = ("stale-token",)
-
-
 class CounterOutOfRange(ServiceError):
-    """The increment would move the counter out of its bounds. ``problem["value"]`` is the current value."""
+    """The increment would move the counter out of its bounds.
+
+    ``problem["value"]`` is the current value. For a counter with a TTL, ``problem["expiresInMs"]`` is the time left.
+    """
 
     codes = ("counter-out-of-range",)
 
@@ -153,13 +147,19 @@ class Unavailable(ServiceError):
 
 
 _BY_CODE = {code: error for error in ServiceError.__subclasses__() for code in error.codes}
-_BY_STATUS: dict[object, type[ServiceError]] = {502: OutcomeUnknown, 503: Unavailable, 504: OutcomeUnknown}
+_BY_STATUS: dict[object, type[ServiceError]] = {503: Unavailable, 504: OutcomeUnknown}
 
 
 def error_from_problem(problem: Mapping[str, Any]) -> ServiceError:
-    """Chooses the exception type by error code. Responses from a gateway have no code and are mapped by status."""
+    """Chooses the exception type by error code, or by status for a code that a newer service has added."""
     fallback = _BY_STATUS.get(problem.get("status"), ServiceError)
     return _BY_CODE.get(str(problem.get("code")), fallback)(problem)
+
+
+def is_instance_failure(error: ServiceError) -> bool:
+    """Whether the error may be specific to one instance, so that another instance is worth trying."""
+    is_from_proxy = error.status >= 300 and error.code == f"http-{error.status}"
+    return is_from_proxy or error.code == "unreachable" or error.status in (502, 503, 504)
 
 
 def _describe(problem: Mapping[str, Any]) -> str:

@@ -71,7 +71,6 @@ class PermitHolder:
     acquired_at: datetime
     remaining: Seconds | None
     metadata: dict[str, str]
-    members: list[str] | None = None
 
 
 @dataclass(frozen=True)
@@ -90,8 +89,6 @@ class SemaphoreState:
     holders: list[PermitHolder]
     queue_length: int
     waiters: list[PermitWaiter] = field(default_factory=list)
-    members: list[str] | None = None
-    """The named resources, if the semaphore is a pool."""
 
 
 @dataclass(frozen=True)
@@ -149,38 +146,13 @@ class Assignment:
 
 
 @dataclass(frozen=True)
-class Participant:
-    participant: str
-    data: Any
-
-
-@dataclass(frozen=True)
-class Generation:
-    """The participants that passed a barrier together."""
-
-    name: str
-    generation: int
-    parties: int
-    participants: list[Participant]
-
-
-@dataclass(frozen=True)
-class BarrierState:
-    name: str
-    parties: int | None
-    generation: int | None = None
-    """The last generation that passed the barrier."""
-    participants: list[Participant] = field(default_factory=list)
-    arrived: list[str] = field(default_factory=list)
-    """The participants' names. Listings fill this instead of ``participants``."""
-
-
-@dataclass(frozen=True)
 class CounterState:
     name: str
     value: int
     version: int
     modified_at: datetime
+    expires_in: Seconds | None = None
+    """The time until the counter is deleted, or None if it has no TTL."""
 
 
 @dataclass(frozen=True)
@@ -206,13 +178,6 @@ class ConfigState:
     value: Any = None
     text: str | None = None
     base64: str | None = None
-
-
-@dataclass(frozen=True)
-class FenceState:
-    resource: str
-    highest: int
-    """The highest fencing token that has passed. Lower tokens are rejected."""
 
 
 @dataclass(frozen=True)
@@ -252,7 +217,7 @@ class QueueState:
 
 @dataclass(frozen=True)
 class NewMessage:
-    """A message body with the options of ``Queue.enqueue``, for batches and schedules."""
+    """A message body with the options of ``Queue.enqueue``, for ``Queue.enqueue_all``."""
 
     body: Any
     priority: int | None = None
@@ -291,36 +256,6 @@ class StoredMessage:
     """The last five deliveries."""
     group_id: str | None = None
     available_at: datetime | None = None
-    scheduled_at: datetime | None = None
-    """The time of the schedule's run that enqueued the message, if a schedule did."""
-
-
-@dataclass(frozen=True)
-class SkippedRun:
-    at: datetime
-    reason: str
-    """``missed``, ``duplicate``, ``queue-full`` or ``quota-exceeded``."""
-
-
-@dataclass(frozen=True)
-class ScheduleState:
-    name: str
-    queue: str
-    message: dict[str, Any]
-    """The message with the field names of the HTTP API."""
-    missed: str
-    state: str
-    """``active``, ``paused``, ``suspended`` or ``invalid``. ``error`` says why a schedule is suspended or invalid."""
-    next_at: datetime | None
-    skipped_runs: int
-    last_at: datetime | None
-    last_message_id: str | None
-    cron: str | None = None
-    time_zone: str | None = None
-    every: Seconds | None = None
-    last_skipped: SkippedRun | None = None
-    principal: str | None = None
-    error: str | None = None
 
 
 @dataclass(frozen=True)

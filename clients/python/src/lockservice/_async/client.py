@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import asyncio
+import contextlib
 import math
 import os
 import ssl
@@ -11,25 +11,22 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequen
 from typing import Any, Literal, TypeVar
 
 from .. import models
-from .._clock import Duration, to_ms, to_seconds, wait_seconds
+from .._clock import Duration, to_seconds
 from .._http.credentials import Credentials, FilePath
 from .._http.endpoints import Endpoint, Endpoints
-from .._http.messages import Request, keyed_request, with_query
+from .._http.messages import keyed_request, with_query
 from .._json import duration_fields, fields, parse
 from ..models import Listing
-from .barriers import AsyncBarrier
 from .config import AsyncConfig
 from .counters import AsyncCounter
 from .elections import AsyncElection
-from .fences import AsyncFence
 from .groups import AsyncGroup
 from .leader import AsyncLeaderFunction, run_while_leader
-from .locks import AsyncLock, AsyncLockLease, AsyncMultilock
+from .locks import AsyncLock, AsyncLockLease
 from .once import AsyncOnce
 from .queues import AsyncQueue
 from .rate_limits import AsyncRateLimit
 from .runtime import call, check_callback
-from .schedules import AsyncSchedule
 from .semaphores import AsyncSemaphore
 from .session import AsyncSession
 
@@ -57,7 +54,8 @@ class AsyncClient:
             ``key_file`` is given, the client uses ``LOCKSERVICE_KEY``, or else ``LOCKSERVICE_KEY_FILE``.
         key_file: A file whose first line is the key. It is read again every second and after a 401.
         owner: The name under which other clients see this holder. The default is ``hostname:pid``.
-        retry_timeout: How long a call is retried while the service is unavailable or overloaded.
+        retry_timeout: How long a call is retried while the service is unavailable or overloaded. A write that
+            may have been applied, such as an increment, is retried for at most 110 s.
         client_cert_file: A PEM file with a client certificate. The default is ``LOCKSERVICE_CLIENT_CERT_FILE``. This
             file and the next two are reloaded when they change.
         client_key_file: A PEM file with the certificate's unencrypted private key. The default is
@@ -131,6 +129,8 @@ class AsyncClient:
             lock_delay: How long the lock stays unavailable after its lease has expired without a release.
             max_hold: The time after which the lease ends despite renewals.
             min_hold: How long the lock stays unavailable, counted from the grant, even if it is released earlier.
+                Use it to run a job once across machines: the call waits only for a run that is still in progress, and
+                raises ``AlreadyRan`` if another holder has released the lock normally.
             metadata: Shown to other clients together with the owner.
         """
         options = fields(mode=mode, metadata=metadata)
@@ -145,25 +145,6 @@ class AsyncClient:
         check_callback(function)
         async with self.lock(name, **options) as lease:
             return await call(function, lease)
-
-    def multilock(
-        self,
-        locks: Sequence[str | Mapping[str, str]],
-        *,
-        ttl: Duration = 30,
-        wait: Duration = 0,
-        lock_delay: Duration | None = None,
-        metadata: Mapping[str, str] | None = None,
-    ) -> AsyncMultilock:
-        """Returns a handle for several locks that are acquired atomically, so their order cannot cause a deadlock.
-
-        Each item is a name, or a mapping such as ``{"name": "a", "mode": "shared"}``. See ``lock`` for the options.
-        """
-        if isinstance(locks, str | Mapping):
-            raise TypeError(f"locks must be a list, but is {locks!r}.")
-        items = [{"name": item} if isinstance(item, str) else dict(item) for item in locks]
-        options = {**fields(locks=items, metadata=metadata), **duration_fields(lock_delay=lock_delay)}
-        return AsyncMultilock(self._session, ", ".join(item["name"] for item in items), ttl, wait, options)
 
     def semaphore(
         self,
@@ -183,13 +164,7 @@ class AsyncClient:
         return AsyncSemaphore(self._session, name, ttl, wait, options)
 
     def election(
-        self,
-        name: str,
-        *,
-        candidate: str | None = None,
-        value: Any = None,
-        ttl: Duration = 30,
-        wait: Duration = 0,
+        self, name: str, *, candidate: str | None = None, value: Any = None, ttl: Duration = 30, wait: Duration = 0
     ) -> AsyncElection:
         """Returns a handle for an election. See ``lock`` for ``ttl`` and ``wait``.
 
@@ -243,13 +218,6 @@ class AsyncClient:
         """
         return AsyncOnce(self._session, key, ttl, wait, {})
 
-    def barrier(self, name: str) -> AsyncBarrier:
-        """Returns a handle for a barrier.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        return AsyncBarrier(self._session, name)
-
     def counter(self, name: str) -> AsyncCounter:
         """Returns a handle for a counter."""
         return AsyncCounter(self._session, name)
@@ -261,61 +229,16 @@ class AsyncClient:
         """
         return AsyncConfig(self._session, key)
 
-    def fence(self, resource: str) -> AsyncFence:
-        """Returns a handle for the fence of a resource.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        return AsyncFence(self._session, resource)
-
     def queue(self, name: str) -> AsyncQueue:
         """Returns a handle for a queue."""
         return AsyncQueue(self._session, name)
 
-    def schedule(self, name: str) -> AsyncSchedule:
-        """Returns a handle for a schedule.
+    def rate_limit(self, name: str, limit: int, window: Duration, *, burst: int | None = None) -> AsyncRateLimit:
+        """Returns a handle for a rate limit that allows ``limit`` units per ``window``, and at most ``burst`` at once.
 
         .. note:: Preview: this API may change in a minor release.
         """
-        return AsyncSchedule(self._session, name)
-
-    def rate_limit(
-        self,
-        name: str,
-        limit: int,
-        window: Duration | None = None,
-        *,
-        burst: int | None = None,
-        period: Literal["day", "month"] | None = None,
-        time_zone: str | None = None,
-    ) -> AsyncRateLimit:
-        """Returns a handle for a rate limit.
-
-        Pass either ``window`` or ``period``. With ``window``, the rate limit allows ``limit`` units per window, and at
-        most ``burst`` units at once. With ``period``, it allows ``limit`` units per calendar day or month in the IANA
-        ``time_zone``.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        options = fields(limit=limit, burst=burst, period=period, time_zone=time_zone)
-        return AsyncRateLimit(self._session, name, {**options, **duration_fields(window=window)})
-
-    async def take_rate_limits(
-        self, limits: Sequence[Mapping[str, Any]], *, wait: Duration = 0
-    ) -> list[models.RateLimitState]:
-        """Takes from several rate limits atomically. Raises ``RateLimited`` if that is not possible within ``wait``.
-
-        Each limit has the fields of the HTTP API, such as ``{"name": "api", "limit": 10, "windowMs": 1000}``.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-
-        def build(seconds: float) -> Request:
-            body = {"limits": [{**limit, "waitMs": to_ms(seconds)} for limit in limits]}
-            return keyed_request("POST", "/v1/rate-limits/take", body, seconds)
-
-        response = await self._session.long_poll(build, wait_seconds(wait), timeout_codes=["rate-limited"])
-        return [parse(models.RateLimitState, item) for item in response.json()["limits"]]
+        return AsyncRateLimit(self._session, name, fields(limit=limit, burst=burst) | duration_fields(window=window))
 
     async def transaction(
         self,
@@ -363,36 +286,13 @@ class AsyncClient:
         """
         return await self._session.list(models.GroupState, "/v1/groups", prefix=prefix, delimiter=delimiter)
 
-    async def barriers(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.BarrierState]:
-        """Lists the barriers that have waiting participants.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        return await self._session.list(models.BarrierState, "/v1/barriers", prefix=prefix, delimiter=delimiter)
-
     async def counters(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.CounterState]:
         """Lists the counters."""
         return await self._session.list(models.CounterState, "/v1/counters", prefix=prefix, delimiter=delimiter)
 
-    async def fences(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.FenceState]:
-        """Lists the fences.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        return await self._session.list(models.FenceState, "/v1/fences", prefix=prefix, delimiter=delimiter)
-
     async def queues(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.QueueState]:
         """Lists the queues."""
         return await self._session.list(models.QueueState, "/v1/queues", prefix=prefix, delimiter=delimiter)
-
-    async def schedules(
-        self, prefix: str | None = None, *, delimiter: Delimiter = None
-    ) -> Listing[models.ScheduleState]:
-        """Lists the schedules.
-
-        .. note:: Preview: this API may change in a minor release.
-        """
-        return await self._session.list(models.ScheduleState, "/v1/schedules", prefix=prefix, delimiter=delimiter)
 
     async def rate_limits(
         self, prefix: str | None = None, *, delimiter: Delimiter = None

@@ -6,7 +6,7 @@ from typing import Any
 
 from .._clock import Duration
 from .._http.messages import keyed_request
-from .._json import fields, parse
+from .._json import duration_fields, fields, parse
 from ..models import CounterState
 from .resource import AsyncResource
 
@@ -17,14 +17,21 @@ class AsyncCounter(AsyncResource):
     _collection = "counters"
 
     async def increment(
-        self, by: int = 1, *, min: int | None = None, max: int | None = None, initial: int | None = None
+        self,
+        by: int = 1,
+        *,
+        min: int | None = None,
+        max: int | None = None,
+        initial: int | None = None,
+        ttl: Duration | None = None,
     ) -> int:
         """Adds ``by``, which may be negative, exactly once and returns the new value.
 
-        A new counter starts at ``initial``, or 0. Raises ``CounterOutOfRange`` if the result would be below ``min``
-        or above ``max``.
+        A new counter starts at ``initial``, or 0, and is deleted after ``ttl`` (at most 400 days). An existing counter
+        keeps its expiry. Raises ``CounterOutOfRange`` if the result would be below ``min`` or above ``max``.
         """
-        return int((await self._post("increment", fields(by=by, min=min, max=max, initial=initial)))["value"])
+        body = fields(by=by, min=min, max=max, initial=initial) | duration_fields(ttl=ttl)
+        return int((await self._post("increment", body))["value"])
 
     async def get(self, *, at_least: int | None = None, at_most: int | None = None, wait: Duration = 0) -> CounterState:
         """Returns the counter, after waiting up to ``wait`` for its value to be within the bounds.
@@ -40,15 +47,22 @@ class AsyncCounter(AsyncResource):
         return parse(CounterState, body)
 
     async def set(
-        self, value: int, *, version: int | None = None, is_new: bool = False, reason: str | None = None
+        self,
+        value: int,
+        *,
+        ttl: Duration | None = None,
+        version: int | None = None,
+        is_new: bool = False,
+        reason: str | None = None,
     ) -> CounterState:
-        """Sets the value.
+        """Sets the value. The counter is deleted after ``ttl`` (at most 400 days), and without one it never expires.
 
         Raises ``PreconditionFailed`` if ``version`` is given and is not the current version, or if ``is_new`` is true
         and the counter already exists.
         """
         etag = None if version is None else f'"{version}"'
-        request = keyed_request("PUT", self._path(reason=reason), {"value": value}, if_match=etag, is_new=is_new)
+        body = {"value": value, **duration_fields(ttl=ttl)}
+        request = keyed_request("PUT", self._path(reason=reason), body, if_match=etag, is_new=is_new)
         return parse(CounterState, await self._session.send(request))
 
     async def remove(self, *, reason: str | None = None) -> None:

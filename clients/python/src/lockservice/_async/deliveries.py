@@ -9,8 +9,8 @@ from dataclasses import replace
 
 from .._callbacks import IncompleteCall
 from .._clock import Duration, now, to_ms, to_seconds
-from .._http.messages import json_request, keyed_request
-from .._json import parse
+from .._http.messages import Request, ending_request, json_request, lease_request
+from .._json import duration_fields, fields, parse
 from .._leases.manager import MAX_MESSAGES_PER_REQUEST
 from .._leases.message import Message
 from .._leases.state import LeaseState
@@ -23,8 +23,6 @@ _log = logging.getLogger("lockservice")
 _POLL_WAIT = 30.0
 """The seconds for which a consumer's request waits for messages. Common proxy timeouts are longer."""
 _MAX_REASON_LENGTH = 1000
-_DEFAULT_BACKOFF_MS = 1000
-"""The backoff after a message's first failure, if neither the queue nor the caller sets one. It doubles each time."""
 CANCELLATION_TIME = 3.0
 """The seconds for which a stopping consumer waits for a handler that it has cancelled."""
 _STOPPING_TIMEOUT = 10.0
@@ -61,9 +59,13 @@ class AsyncDeliveries:
 
     async def dequeue(self, max_messages: int, wait: float) -> list[Message]:
         session = self._queue._session
-        body = {"max": max_messages, "leaseMs": to_ms(self._lease), "owner": session.owner}
+
+        def build(seconds: float) -> Request:
+            body = fields(max=max_messages, owner=session.owner) | duration_fields(lease=self._lease, wait=seconds)
+            return lease_request(self._queue._path("dequeue"), body, seconds)
+
         response = await session.long_poll(
-            self._queue._waiting_post("dequeue", body),
+            build,
             wait,
             is_final=lambda result: bool(result["messages"]),
             on_abandoned=functools.partial(self._lease_manager.undo_dequeue, self._queue._path()),
@@ -111,12 +113,10 @@ class AsyncDeliveries:
                 _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
             reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")
             body["reason"] = reason.encode(errors="replace").decode()[:_MAX_REASON_LENGTH]
-            if self._retry_delay is None:
-                body["defaultBackoffMs"] = _DEFAULT_BACKOFF_MS
-            else:
+            if self._retry_delay is not None:
                 body["delayMs"] = to_ms(self._retry_delay)
         started_at = now()
-        request = keyed_request("POST", self._queue._path("ack" if failure is None else "nack"), body)
+        request = ending_request(self._queue._path("ack" if failure is None else "nack"), body)
         request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
         with message._state.pending_release():
             try:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._clock import Duration
-from .._http.messages import keyed_request
-from .._json import fields, parse
+from .._json import parse
 from .._leases.state import LeaseState
 from ..models import ElectionState
 from .lease import AsyncAcquirable, AsyncLease
@@ -14,16 +13,11 @@ from .resource import AsyncObservable
 
 
 class AsyncLeadership(AsyncLease):
-    """The leader's lease. Its fencing token is the term."""
+    """The leader's lease. Its fencing token is the term, and ``release`` resigns."""
 
     async def proclaim(self, value: Any) -> None:
         """Replaces the JSON value that observers see for the leader."""
         await self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
-
-    async def resign(self, successor: str | None = None) -> None:
-        """Hands leadership to ``successor`` if that candidate is waiting, and otherwise to the next candidate."""
-        body = fields(lease_id=self.lease_id, successor=successor)
-        await self._end_with(keyed_request("POST", self._resource._path("resign"), body))
 
 
 class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):

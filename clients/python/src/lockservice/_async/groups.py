@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from .._clock import Duration, wait_seconds
+from .._clock import Duration, to_ms, wait_seconds
+from .._http.messages import Request, lease_request
 from .._json import fields, parse
 from .._leases.state import LeaseState
 from ..models import Assignment, GroupState, Partition
@@ -29,9 +30,13 @@ class AsyncMembership(AsyncLease):
         """
         returned = [fields(partition=item.partition, fencing_token=item.fencing_token) for item in released]
         body = fields(lease_id=self.lease_id, partitions=partitions, released=returned, after=after)
+
+        def build(seconds: float) -> Request:
+            return lease_request(self._resource._path("assignment"), {**body, "waitMs": to_ms(seconds)}, seconds)
+
         # The service may end the wait early so that the member calls again in time. Every response is therefore
         # returned to the caller, even if the generation has not changed.
-        response = await self._session.long_poll(self._resource._waiting_post("assignment", body), wait_seconds(wait))
+        response = await self._session.long_poll(build, wait_seconds(wait))
         return parse(Assignment, response.json())
 
 

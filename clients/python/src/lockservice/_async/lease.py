@@ -178,11 +178,8 @@ class AsyncAcquirable(AsyncResource, Generic[LeaseT]):
     async def _acquire(self) -> LeaseT:
         # The default owner contains the process id, so it is read now: the handle may have been created before a fork.
         body: dict[str, Any] = {self._owner_field: self._session.owner, **self._options}
-        grant, state = await self._session.acquire(self._acquire_path(), body, self._wait, self._timeout_code)
+        grant, state = await self._session.acquire(self._path(self._action), body, self._wait, self._timeout_code)
         return self._without_lease(grant) if state is None else self._new_lease(grant, state)
-
-    def _acquire_path(self) -> str:
-        return self._path(self._action)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> LeaseT:
         raise NotImplementedError

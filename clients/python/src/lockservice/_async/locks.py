@@ -1,10 +1,10 @@
-"""Locks and multilocks."""
+"""Locks."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from .._http.messages import json_request, keyed_request
+from .._http.messages import ending_request, json_request
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import LockMode, LockState
@@ -22,7 +22,7 @@ class AsyncLockLease(AsyncLease):
     async def reopen(self) -> None:
         """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed."""
         body = {"leaseId": self.lease_id, "reopen": True}
-        await self._end_with(keyed_request("POST", self._resource._path("release"), body))
+        await self._end_with(ending_request(self._resource._path("release"), body))
 
 
 class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
@@ -32,7 +32,10 @@ class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
     _timeout_code = "lock-held"
 
     async def acquire(self) -> AsyncLockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
+        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``.
+
+        With ``min_hold``, it raises ``AlreadyRan`` if another client has run the job.
+        """
         return await self._acquire()
 
     async def get(self) -> LockState:
@@ -50,28 +53,3 @@ class AsyncLock(AsyncAcquirable[AsyncLockLease], AsyncObservable):
 
     def _new_lease(self, grant: Any, state: LeaseState) -> AsyncLockLease:
         return AsyncLockLease(self, state, grant["mode"])
-
-
-class AsyncMultilockLease(AsyncLease):
-    """Several locks that are held with one lease and one fencing token. ``locks`` lists their names."""
-
-    def __init__(self, resource: AsyncResource, state: LeaseState, locks: list[str]) -> None:
-        super().__init__(resource, state)
-        self.locks = locks
-
-
-class AsyncMultilock(AsyncAcquirable[AsyncMultilockLease]):
-    """Several locks that are acquired atomically. Use it as a context manager or decorator."""
-
-    _collection = "multilocks"
-    _timeout_code = "lock-held"
-
-    async def acquire(self) -> AsyncMultilockLease:
-        """Acquires all locks. Raises ``LockHeld`` if they are not all available within the handle's ``wait``."""
-        return await self._acquire()
-
-    def _acquire_path(self) -> str:
-        return "/v1/multilocks/acquire"
-
-    def _new_lease(self, grant: Any, state: LeaseState) -> AsyncMultilockLease:
-        return AsyncMultilockLease(self, state, [lock["name"] for lock in grant["locks"]])

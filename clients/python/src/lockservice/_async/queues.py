@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
-from .._http.messages import keyed_request, path_segment
+from .._http.messages import ending_request, keyed_request, path_segment
 from .._json import duration_fields, fields, parse
 from .._leases.message import Message
 from ..errors import LeaseLost
@@ -84,7 +84,7 @@ class AsyncQueue(AsyncResource):
             concurrency: The maximum number of handlers that run at the same time.
             lease: How soon a message is redelivered if this process dies. It is renewed while the handler runs.
             retry_delay: A fixed delay before a message is delivered again after its handler has failed. By
-                default the delay doubles with each failure, starting at the queue's ``backoff`` or else at 1 s.
+                default the delay doubles with each failure, starting at the queue's ``backoff`` (1 s unless set).
             shutdown_timeout: How long running handlers may continue once the consumer is stopping, or ``math.inf``.
                 Then ``message.lost`` is set, a task is cancelled, and the message is returned within 3 s.
             stop: The event that ends the consumer.
@@ -112,8 +112,8 @@ class AsyncQueue(AsyncResource):
         """
         if not messages:
             return
-        lost = (await self._post("ack", {"leaseIds": [message.lease_id for message in messages]}))["lost"]
-        if lost:
+        request = ending_request(self._path("ack"), {"leaseIds": [message.lease_id for message in messages]})
+        if lost := (await self._session.transport.send(request)).lost_leases():
             ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
             raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
 
@@ -124,7 +124,7 @@ class AsyncQueue(AsyncResource):
         """
         if messages:
             body = fields(lease_ids=[message.lease_id for message in messages], reason=reason)
-            await self._post("nack", {**body, **duration_fields(delay=delay)})
+            await self._session.send(ending_request(self._path("nack"), body | duration_fields(delay=delay)))
 
     async def get(self) -> QueueState:
         """Returns the message counts and the settings."""
@@ -186,11 +186,9 @@ class AsyncQueue(AsyncResource):
         """Deletes the messages in a state and returns their number. Leased messages are never purged."""
         return int((await self._post("purge", {"state": state}, reason=reason))["purged"])
 
-    async def redrive(
-        self, max_messages: int | None = None, *, message_ids: Sequence[str] | None = None, reason: str | None = None
-    ) -> int:
+    async def redrive(self, *, message_ids: Sequence[str] | None = None, reason: str | None = None) -> int:
         """Moves dead letters back into the queue, by default all of them, and returns their number."""
-        body = fields(max=max_messages, message_ids=message_ids)
+        body = fields(message_ids=message_ids)
         return int((await self._post("redrive", body, reason=reason))["redriven"])
 
     async def remove(self, *, reason: str | None = None) -> None:

@@ -50,9 +50,6 @@ class AsyncResource:
         )
         return response.json()
 
-    def _waiting_post(self, action: str, body: dict[str, Any]) -> Callable[[float], Request]:
-        return lambda seconds: keyed_request("POST", self._path(action), {**body, "waitMs": to_ms(seconds)}, seconds)
-
 
 class AsyncObservable(AsyncResource):
     """A resource that has an event stream."""

@@ -1,11 +1,10 @@
-"""Semaphores, and pools of named resources."""
+"""Semaphores."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Any
 
-from .._json import fields, parse
+from .._json import parse
 from .._leases.state import LeaseState
 from ..models import SemaphoreState
 from .lease import AsyncAcquirable, AsyncLease
@@ -13,12 +12,11 @@ from .resource import AsyncObservable, AsyncResource
 
 
 class AsyncPermitLease(AsyncLease):
-    """Held permits. ``permits`` is their number. In a pool, ``members`` names the resources that were assigned."""
+    """Held permits. ``permits`` is their number."""
 
-    def __init__(self, resource: AsyncResource, state: LeaseState, permits: int, members: list[str]) -> None:
+    def __init__(self, resource: AsyncResource, state: LeaseState, permits: int) -> None:
         super().__init__(resource, state)
         self.permits = permits
-        self.members = members
 
 
 class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
@@ -35,14 +33,9 @@ class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
         """Returns the limit, the holders and the waiters. Raises ``NotFound`` if the semaphore does not exist."""
         return parse(SemaphoreState, await self._get())
 
-    async def set(
-        self, limit: int | None = None, *, members: Sequence[str] | None = None, reason: str | None = None
-    ) -> SemaphoreState:
-        """Creates or changes a permanent semaphore.
-
-        Pass ``members`` instead of ``limit`` to create a pool: a semaphore whose permits have names.
-        """
-        return parse(SemaphoreState, await self._put(fields(limit=limit, members=members), reason=reason))
+    async def set(self, limit: int, *, reason: str | None = None) -> SemaphoreState:
+        """Creates a permanent semaphore with ``limit`` permits, or changes its limit."""
+        return parse(SemaphoreState, await self._put({"limit": limit}, reason=reason))
 
     async def remove(self, *, reason: str | None = None) -> None:
         """Deletes the semaphore. Fails with the code ``in-use`` while permits are held."""
@@ -53,4 +46,4 @@ class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
         await self._delete(force=True, reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> AsyncPermitLease:
-        return AsyncPermitLease(self, state, grant["permits"], grant.get("members", []))
+        return AsyncPermitLease(self, state, grant["permits"])

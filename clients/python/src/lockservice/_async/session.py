@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 from .._clock import now, to_ms
 from .._http.endpoints import Endpoints
-from .._http.messages import MAX_WAIT, Request, Response, keyed_request, with_query
+from .._http.messages import MAX_WAIT, Request, Response, lease_request, with_query
 from .._http.transport import AsyncTransport, OnAbandoned
 from .._json import parse
 from .._leases.manager import LeaseManager
@@ -104,7 +104,7 @@ class AsyncSession:
         """
 
         def build(seconds: float) -> Request:
-            return keyed_request("POST", path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
+            return lease_request(path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
         lease_manager = self.lease_manager
         reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None

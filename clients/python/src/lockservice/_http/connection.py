@@ -11,7 +11,7 @@ import asyncio
 import contextlib
 import socket
 import ssl
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import httpx
@@ -20,18 +20,6 @@ from .._clock import now
 from ..errors import OutcomeUnknown, ServiceError, Unavailable
 from .endpoints import Endpoint
 from .messages import Request
-
-_UPLOAD_CHUNK = 64 * 1024
-"""httpx applies its write timeout to each chunk, so small chunks make it measure inactivity."""
-
-_MIN_UPLOAD_RATE, _MAX_DRAIN_TIME = 32 * 1024, 15.0
-"""The client cannot see an upload drain from the buffers on its way, so it assumes this rate for at most this long."""
-
-_TCP_OPTIONS = {
-    "TCP_NODELAY": 1,
-    # Keep the send buffer short. Otherwise the end of a slow upload would look like an unresponsive service.
-    "TCP_NOTSENT_LOWAT": 128 * 1024,
-}
 
 
 class _BaseConnection:
@@ -65,17 +53,14 @@ class _BaseConnection:
             detail = f"No response from {self.endpoint.url}: {reason}."
             raise error_type({"code": "unreachable", "detail": detail}) from error
 
-    def _build(self, request: Request, timeout: float, content: Any, trace: object) -> httpx.Request:
+    def _build(self, request: Request, timeout: float, trace: object) -> httpx.Request:
         headers = {"User-Agent": "lockservice-python", "Prefer": "heartbeat", **request.headers}
-        if request.body:
-            headers["Content-Length"] = str(len(request.body))
-        drain_time = min(len(request.body or b"") / _MIN_UPLOAD_RATE, _MAX_DRAIN_TIME)
-        timeouts = {"connect": timeout, "write": timeout + drain_time, "read": timeout + drain_time}
+        timeouts = {"connect": timeout, "write": timeout, "read": timeout}
         return httpx.Request(
             request.method,
             self.endpoint.url + request.path,
             headers=headers,
-            content=content if request.body else None,
+            content=request.body,
             extensions={"timeout": timeouts, "trace": trace},
         )
 
@@ -83,9 +68,8 @@ class _BaseConnection:
         """Follows the progress of a request through httpx's ``trace`` extension."""
         if event.endswith("connect_tcp.complete"):
             self._socket = info["return_value"].get_extra_info("socket")
-            for name, value in _TCP_OPTIONS.items():
-                with contextlib.suppress(AttributeError, OSError):  # Not every platform has every option.
-                    self._socket.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+            with contextlib.suppress(OSError):
+                self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         elif event.endswith("start_tls.complete"):
             self._socket = info["return_value"].get_extra_info("socket")
         elif event.endswith("send_request_headers.started"):
@@ -101,7 +85,7 @@ class Connection(_BaseConnection):
 
     def open(self, request: Request, timeout: float) -> httpx.Response:
         """Sends the request and returns once the response headers have arrived."""
-        return self._transport.handle_request(self._build(request, timeout, _chunks(request), self._on_trace))
+        return self._transport.handle_request(self._build(request, timeout, self._on_trace))
 
     def abort(self) -> None:
         """Makes the request in flight fail. Any thread may call this."""
@@ -124,20 +108,10 @@ class AsyncConnection(_BaseConnection):
     async def open(self, request: Request, timeout: float) -> httpx.Response:
         """Sends the request and returns once the response headers have arrived."""
 
-        async def content() -> AsyncIterator[bytes]:
-            for chunk in _chunks(request):
-                yield chunk
-
         async def trace(event: str, info: Mapping[str, Any]) -> None:
             self._on_trace(event, info)
 
-        return await self._transport.handle_async_request(self._build(request, timeout, content(), trace))
+        return await self._transport.handle_async_request(self._build(request, timeout, trace))
 
     async def close(self) -> None:
         await self._transport.aclose()
-
-
-def _chunks(request: Request) -> Iterator[bytes]:
-    body = request.body or b""
-    for start in range(0, len(body), _UPLOAD_CHUNK):
-        yield body[start : start + _UPLOAD_CHUNK]

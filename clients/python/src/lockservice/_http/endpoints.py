@@ -12,7 +12,7 @@ from urllib.parse import unquote, urlsplit
 import httpx
 
 from .._clock import now
-from ..errors import ServiceError
+from ..errors import ServiceError, is_instance_failure
 from .credentials import Credentials
 
 _AVOIDED_FOR = 60.0
@@ -81,15 +81,10 @@ class Endpoints:
         return max(scores, key=scores.__getitem__)
 
 
-def is_instance_failure(error: ServiceError) -> bool:
-    """Whether the error may be specific to one instance, so that another instance is worth trying."""
-    return error.status in (0, 502, 503, 504)
-
-
 def _resource_of(path: str) -> str | None:
     """Returns the kind and the decoded name in a path, such as ``locks/report``, or None if it is not routed."""
     segments = path.partition("?")[0].split("/")
-    if len(segments) < 4 or segments[2] in ("leases", "multilocks"):
+    if len(segments) < 4 or segments[2] == "leases":
         return None
     return f"{segments[2]}/{unquote(segments[3])}"
 

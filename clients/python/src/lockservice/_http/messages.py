@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
@@ -12,7 +13,7 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from .._clock import to_ms
-from ..errors import ServiceError, error_from_problem
+from ..errors import OutcomeUnknown, ServiceError, error_from_problem
 from ..models import Event
 
 MAX_WAIT = 600.0
@@ -33,6 +34,10 @@ class Request:
     """If set, the path that selects the instance instead of ``path``."""
     due_at: float | None = None
     """The time from which a missing response counts against the instance, although the attempt continues."""
+    is_harmless: bool = True
+    """Whether a duplicate does no harm, so that retries may continue after the service has forgotten the key."""
+    ends_leases: bool = False
+    """Whether the request only ends leases. If an attempt was applied, its retry finds that they have ended."""
 
     def __repr__(self) -> str:
         return f"{self.method} {self.path.partition('?')[0]}"
@@ -68,23 +73,45 @@ class Response:
             detail = "The response is not JSON. Check that the URL leads to LockService and not to a proxy's page."
             raise ServiceError({"status": self.status, "detail": detail}) from None
 
-    def error(self) -> ServiceError | None:
+    def lost_leases(self) -> list[str]:
+        """For a request that ends several leases, returns the ids of those that had been lost before."""
+        return [] if self.is_replay else list(self.json()["lost"])
+
+    def error(self, base_url: str) -> ServiceError | None:
         if self.status < 300 or self.status == 304:
             return None
-        problem: dict[str, Any] = {"status": self.status, "detail": f"The response had HTTP status {self.status}."}
-        if self.headers.get("content-type", "").startswith("application/problem+json"):
-            problem.update(self.json() or {})
-            problem.pop("lost", None)  # This field contains lease ids, which are secrets, and errors are often logged.
+        problem: dict[str, Any] = {"status": self.status}
         retry_after = self.headers.get("retry-after", "")
         if retry_after.isdecimal():
-            problem.setdefault("retryAfterMs", int(retry_after) * 1000)
-        return error_from_problem(problem)
+            problem["retryAfterMs"] = int(retry_after) * 1000
+        if details := self._problem_details():
+            details.pop("lost", None)  # This field contains lease ids, which are secrets, and errors are often logged.
+            return error_from_problem(problem | details)
+        # A proxy's status says nothing about the request, which the service may have applied.
+        detail = (
+            f"The response from {base_url} had status {self.status} and did not come from LockService. "
+            "Check the URL and any proxy in between."
+        )
+        return OutcomeUnknown({**problem, "detail": detail})
+
+    def _problem_details(self) -> dict[str, Any] | None:
+        if self.headers.get("content-type", "").startswith("application/problem+json"):
+            with contextlib.suppress(ValueError):
+                details = json.loads(self.body)
+                if isinstance(details, dict) and isinstance(details.get("code"), str):
+                    return details
+        return None
 
 
 def json_request(method: str, path: str, body: object = None, wait: float = 0) -> Request:
     """Builds a request without an idempotency key, for operations that are idempotent by nature."""
     content = None if body is None else json.dumps(body, allow_nan=False).encode()
     return Request(method, path, content, {"Content-Type": "application/json"}, wait)
+
+
+def ending_request(path: str, body: object) -> Request:
+    """Builds a release, ack or nack. It needs no idempotency key, because a lease id is never reused."""
+    return replace(json_request("POST", path, body), ends_leases=True)
 
 
 def keyed_request(
@@ -96,7 +123,12 @@ def keyed_request(
         headers["If-Match"] = if_match
     if is_new:
         headers["If-None-Match"] = "*"
-    return json_request(method, path, body, wait).with_headers(headers)
+    return replace(json_request(method, path, body, wait).with_headers(headers), is_harmless=False)
+
+
+def lease_request(path: str, body: object, wait: float) -> Request:
+    """Builds a request for a lease or for partitions. A duplicate is harmless: a lease that is not renewed expires."""
+    return replace(keyed_request("POST", path, body, wait), is_harmless=True)
 
 
 def path_segment(name: str) -> str:

@@ -7,8 +7,7 @@ import math
 import random
 
 from .._clock import now
-from ..errors import OutcomeUnknown, ServiceError, Unavailable
-from .endpoints import is_instance_failure
+from ..errors import LeaseLost, OutcomeUnknown, ServiceError, Unavailable, is_instance_failure
 from .messages import MAX_WAIT, Request
 
 _log = logging.getLogger("lockservice")
@@ -21,17 +20,8 @@ _RESEND_AFTER = 540.0
 _MIN_ATTEMPT_TIMEOUT = 1.0
 """The minimum timeout of an attempt, even at the deadline. Aborting a write sooner would leave its outcome unknown."""
 
-_RETRY_MARGIN = 5.0
-"""A margin in seconds that the idempotency record's retention includes twice.
-
-The last attempt may be sent this long after the deadline, and may take this long again to reach the service.
-"""
-
-_MIN_RETENTION, _MAX_RETENTION = 30, 600
-"""Every server accepts an ``Idempotency-Retention`` header in this range of seconds.
-
-Without the header, a server keeps the idempotency record for at least ``_MAX_RETENTION``.
-"""
+_KEY_LIFETIME = 110.0
+"""The service keeps an idempotency key for two minutes. The other ten seconds are for the retry to reach it."""
 
 _FIRST_BACKOFF, _MAX_BACKOFF = 0.05, 1.0
 _LOG_INTERVAL = 10.0
@@ -41,32 +31,28 @@ class ResendDue(Exception):
     """Ends a healthy attempt whose wait is about to time out at the service, which would cost its queue position."""
 
 
-def check_resend(request: Request, sent_at: float) -> None:
-    """Call at each heartbeat."""
-    if request.wait > MAX_WAIT and now() - sent_at >= _RESEND_AFTER:
-        raise ResendDue()
-
-
 class Retry:
     """Tracks the attempts of one request.
 
     Retries end after ``timeout`` seconds. Time that the request spent waiting in the service does not count. A request
-    that has a wait is retried at least until that wait has elapsed.
+    that has a wait is retried at least until that wait has elapsed. But a request whose duplicate could do harm is
+    retried only while the service still knows the key of every attempt that may have been applied.
     """
 
     def __init__(self, request: Request, timeout: float, instances: int) -> None:
-        self._retention = max(_MIN_RETENTION, request.wait + timeout + 2 * _RETRY_MARGIN)
         self._request = request
         self._instances = instances
         self._attempts = 0
         self._instance_failures = 0
-        self._sent_at = now()
+        self._sent_at = self._alive_at = now()
+        self._key_expires_at = math.inf
         self._wait_ends_at = self._sent_at + request.wait
         self._timeout_at = self._sent_at + timeout
         self._backoff = _FIRST_BACKOFF
         self._next_log_at = 0.0
         self._failure: ServiceError | None = None
         self._in_flight = False
+        self._needs_resend = False
 
     @property
     def had_unknown_outcome(self) -> bool:
@@ -78,47 +64,55 @@ class Retry:
 
     @property
     def _deadline(self) -> float:
-        deadline = max(self._timeout_at, self._wait_ends_at)
+        deadline = min(max(self._timeout_at, self._wait_ends_at), self._key_expires_at)
         return min(deadline, self._request.cutoff()) if self._request.cutoff else deadline
 
     def begin_attempt(self) -> tuple[Request, float]:
         """Returns the request to send and its inactivity timeout."""
-        self._sent_at = now()
-        if self._failure and self._sent_at > self._deadline + _RETRY_MARGIN:
-            # The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
-            raise self._failure
+        self._sent_at = self._alive_at = now()
+        if self._failure and self._sent_at > self._key_expires_at:
+            raise self._failure  # The process was suspended between two attempts.
         request = self._request
         if self._attempts and request.wait:
             request = request.with_wait(max(0, self._wait_ends_at - self._sent_at))
-        # An attempt with an unknown outcome may still be in a stalled proxy, and must find the record when it arrives.
-        if "Idempotency-Key" in request.headers and self._retention <= _MAX_RETENTION and not self.had_unknown_outcome:
-            request = request.with_headers({"Idempotency-Retention": str(math.ceil(self._retention))})
         self._attempts += 1
+        self._needs_resend = request.wait > MAX_WAIT
         self._in_flight = True
         return request, min(ATTEMPT_TIMEOUT, request.wait + max(_MIN_ATTEMPT_TIMEOUT, self._deadline - self._sent_at))
 
+    def on_heartbeat(self) -> None:
+        """Records that the attempt is still waiting. Raises ``ResendDue`` when it must be resent."""
+        if self._request.wait:
+            self._alive_at, self._key_expires_at = now(), math.inf
+        if self._needs_resend and now() - self._sent_at >= _RESEND_AFTER:
+            raise ResendDue()
+
     def resending(self) -> None:
         """Records that an attempt ended with ``ResendDue``. It may have been applied at that moment."""
-        self._failure = self._classify(OutcomeUnknown({"code": "unreachable", "detail": "The wait was interrupted."}))
+        self._record(OutcomeUnknown({"code": "unreachable", "detail": "The wait was interrupted."}))
+
+    def counts_as_success(self, error: ServiceError) -> bool:
+        """Whether the error may only mean that an earlier attempt has already ended the leases."""
+        return self._request.ends_leases and self.had_unknown_outcome and isinstance(error, LeaseLost)
 
     def delay_after(self, error: ServiceError) -> float:
         """Returns the seconds until the next attempt, or raises the call's final error."""
         self._in_flight = False
-        if self.had_unknown_outcome and error.status in (401, 403):
-            # The service checks the credentials before it looks for the idempotency record.
-            raise OutcomeUnknown(error.problem) from error
         if not error.is_transient:
+            if self.had_unknown_outcome and error.status in (401, 403):
+                # The service checks the credentials before it looks for the idempotency record.
+                raise OutcomeUnknown(error.problem) from error
             self._failure = None
             raise error
-        failure = self._failure = self._classify(error)
+        failure = self._record(error)
         self._timeout_at += max(0, min(now(), self._wait_ends_at) - self._sent_at)
 
         # Jitter keeps clients that failed at the same moment from retrying at the same moment.
         delay = self._backoff * random.uniform(0.5, 1)
         self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
-        # Retry-After on a 5xx describes one instance, so it applies only after all instances have been tried.
+        # Retry-After on a failure describes one instance, so it applies only after all instances have been tried.
         self._instance_failures += is_instance_failure(error)
-        if error.retry_after and (error.status < 500 or self._instance_failures % self._instances == 0):
+        if error.retry_after and (not is_instance_failure(error) or self._instance_failures % self._instances == 0):
             delay = error.retry_after * random.uniform(1, 1.25)
         if now() + delay >= self._deadline:
             raise failure
@@ -128,6 +122,12 @@ class Retry:
             level, self._next_log_at = logging.WARNING, now() + _LOG_INTERVAL
         _log.log(level, "%r failed, retrying: %s", self._request, error)
         return delay
+
+    def _record(self, error: ServiceError) -> ServiceError:
+        self._failure = self._classify(error)
+        if self.had_unknown_outcome and not self._request.is_harmless:
+            self._key_expires_at = min(self._key_expires_at, self._alive_at + _KEY_LIFETIME)
+        return self._failure
 
     def _classify(self, error: ServiceError) -> ServiceError:
         """Once any attempt of a write may have been applied, later failures leave its outcome unknown."""

@@ -17,13 +17,13 @@ import httpx
 
 from .._cancellation import CancelToken, current_token
 from .._clock import now
-from ..errors import ServiceError
+from ..errors import ServiceError, Unauthorized, is_instance_failure
 from ..models import Event
 from .connection import AsyncConnection, Connection
 from .credentials import Credential
-from .endpoints import Endpoint, Endpoints, is_instance_failure
+from .endpoints import Endpoint, Endpoints
 from .messages import EventParser, Request, Response
-from .retry import ATTEMPT_TIMEOUT, ResendDue, Retry, check_resend
+from .retry import ATTEMPT_TIMEOUT, ResendDue, Retry
 
 _log = logging.getLogger("lockservice")
 
@@ -77,7 +77,7 @@ class _BaseTransport:
 
     def _credential_after(self, error: ServiceError, rejected: Credential) -> Credential:
         """Returns a new credential with which to resend a request that got 401. Otherwise raises the error."""
-        if error.status == HTTPStatus.UNAUTHORIZED and (fresh := self._credentials.replacement(rejected)):
+        if isinstance(error, Unauthorized) and (fresh := self._credentials.replacement(rejected)):
             return fresh
         raise error
 
@@ -100,22 +100,24 @@ class Transport(_BaseTransport):
         with self._retrying(request, timeout, on_abandoned) as retry:
             while True:
                 try:
-                    response = self.send_once(*retry.begin_attempt())
+                    response = self.send_once(*retry.begin_attempt(), retry)
                     return replace(response, is_replay=retry.had_unknown_outcome)
                 except ResendDue:
                     retry.resending()
                 except ServiceError as error:
+                    if retry.counts_as_success(error):
+                        return Response(HTTPStatus.NO_CONTENT, {}, b"", now(), is_replay=True)
                     # Inside the handler, so that an interrupt or a timeout has the last failure as its context.
                     current_token().sleep(retry.delay_after(error))
 
-    def send_once(self, request: Request, timeout: float = ATTEMPT_TIMEOUT) -> Response:
-        """Makes one attempt."""
+    def send_once(self, request: Request, timeout: float = ATTEMPT_TIMEOUT, retry: Retry | None = None) -> Response:
+        """Makes one attempt, and reports its heartbeats to ``retry``."""
         credential = self._credentials.current()
         try:
-            return self._exchange(request, credential, timeout)
+            return self._exchange(request, credential, timeout, retry)
         except ServiceError as error:
             credential = self._credential_after(error, credential)
-        return self._exchange(request, credential, timeout)
+        return self._exchange(request, credential, timeout, retry)
 
     def events(self, path: str, level: int = logging.WARNING) -> Generator[Event, None, None]:
         """Follows an event stream, and reconnects without limit. Interruptions are logged at ``level``."""
@@ -142,15 +144,16 @@ class Transport(_BaseTransport):
                 while True:
                     idle.pop().close()
 
-    def _exchange(self, request: Request, credential: Credential, timeout: float) -> Response:
+    def _exchange(self, request: Request, credential: Credential, timeout: float, retry: Retry | None) -> Response:
         sent_at = now()
         with self._attempt(request) as endpoint, self._connection(endpoint, credential) as connection:
             response = connection.open(request.with_token(credential.token), timeout)
             body = bytearray()
             for chunk in response.iter_bytes():
-                check_resend(request, sent_at)
+                if retry and _has_heartbeats(response):
+                    retry.on_heartbeat()
                 body += chunk
-            result = _result(response, bytes(body), sent_at)
+            result = _result(endpoint, response, bytes(body), sent_at)
         return result
 
     def _stream(self, request: Request) -> Generator[bytes, None, None]:
@@ -164,7 +167,7 @@ class Transport(_BaseTransport):
         with self._attempt(request) as endpoint, self._connection(endpoint, credential) as connection:
             response = connection.open(request.with_token(credential.token), ATTEMPT_TIMEOUT)
             if response.status_code >= 300:
-                _result(response, response.read(), now())
+                _result(endpoint, response, response.read(), now())
             yield from response.iter_bytes()
 
     @contextlib.contextmanager
@@ -213,11 +216,13 @@ class AsyncTransport(_BaseTransport):
         with self._retrying(request, timeout, on_abandoned) as retry:
             while True:
                 try:
-                    response = await self._send_once(*retry.begin_attempt())
+                    response = await self._send_once(*retry.begin_attempt(), retry)
                     return replace(response, is_replay=retry.had_unknown_outcome)
                 except ResendDue:
                     retry.resending()
                 except ServiceError as error:
+                    if retry.counts_as_success(error):
+                        return Response(HTTPStatus.NO_CONTENT, {}, b"", now(), is_replay=True)
                     # Inside the handler, so that a cancellation or a timeout has the last failure as its context.
                     await asyncio.sleep(retry.delay_after(error))
 
@@ -246,23 +251,24 @@ class AsyncTransport(_BaseTransport):
             while connection := self._take_idle(endpoint):
                 await connection.close()
 
-    async def _send_once(self, request: Request, timeout: float) -> Response:
+    async def _send_once(self, request: Request, timeout: float, retry: Retry) -> Response:
         credential = self._credentials.current()
         try:
-            return await self._exchange(request, credential, timeout)
+            return await self._exchange(request, credential, timeout, retry)
         except ServiceError as error:
             credential = self._credential_after(error, credential)
-        return await self._exchange(request, credential, timeout)
+        return await self._exchange(request, credential, timeout, retry)
 
-    async def _exchange(self, request: Request, credential: Credential, timeout: float) -> Response:
+    async def _exchange(self, request: Request, credential: Credential, timeout: float, retry: Retry) -> Response:
         async def exchange(connection: AsyncConnection) -> Response:
             async with self._recycling(connection):
                 response = await connection.open(request.with_token(credential.token), timeout)
                 body = bytearray()
                 async for chunk in response.aiter_bytes():
-                    check_resend(request, sent_at)
+                    if _has_heartbeats(response):
+                        retry.on_heartbeat()
                     body += chunk
-            return _result(response, bytes(body), sent_at)
+            return _result(endpoint, response, bytes(body), sent_at)
 
         sent_at = now()
         with self._attempt(request) as endpoint:
@@ -293,7 +299,7 @@ class AsyncTransport(_BaseTransport):
             async with self._recycling(connection):
                 response = await connection.open(request.with_token(credential.token), ATTEMPT_TIMEOUT)
                 if response.status_code >= 300:
-                    _result(response, await response.aread(), now())
+                    _result(endpoint, response, await response.aread(), now())
                 async for chunk in response.aiter_bytes():
                     chunks.put_nowait(chunk)
                     await chunks.join()
@@ -360,14 +366,18 @@ def _task_result(task: asyncio.Task[T]) -> T:
     return task.result()
 
 
-def _result(response: httpx.Response, body: bytes, sent_at: float) -> Response:
+def _result(endpoint: Endpoint, response: httpx.Response, body: bytes, sent_at: float) -> Response:
     """Converts a response that has been read completely, or raises the error that it describes."""
     result = Response(response.status_code, response.headers, body, sent_at)
-    if result.status == HTTPStatus.ACCEPTED and "heartbeat" in result.headers.get("preference-applied", ""):
+    if _has_heartbeats(response):
         result = _after_heartbeats(body, sent_at)
-    if error := result.error():
+    if error := result.error(endpoint.url):
         raise error
     return result
+
+
+def _has_heartbeats(response: httpx.Response) -> bool:
+    return response.status_code == HTTPStatus.ACCEPTED and "heartbeat" in response.headers.get("preference-applied", "")
 
 
 def _after_heartbeats(content: bytes, sent_at: float) -> Response:

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from .._cancellation import current_token
 from .._http.endpoints import Endpoints
-from .._http.messages import Request, json_request, keyed_request
+from .._http.messages import Request, ending_request, json_request
 from .._http.transport import Transport
 from ..errors import LeaseLost, ServiceError
 from .renewer import Renewer
@@ -153,19 +153,17 @@ class LeaseManager:
         if reopen_path is None:
             self._release([lease])
         else:
-            request = keyed_request("POST", reopen_path, {"leaseId": lease.lease_id, "reopen": True})
+            request = ending_request(reopen_path, {"leaseId": lease.lease_id, "reopen": True})
             self._transport.send(request, timeout=self._undo_timeout)
 
     def _release(self, leases: Sequence[LeaseState]) -> None:
         remaining = max(lease.remaining for lease in leases)
         if remaining <= 0:
             return
-        request = json_request("POST", "/v1/leases/release", {"leaseIds": [lease.lease_id for lease in leases]})
+        request = ending_request("/v1/leases/release", {"leaseIds": [lease.lease_id for lease in leases]})
         request = replace(request, route=leases[0].route)
         try:
-            response = self._transport.send(request, timeout=min(remaining, self._transport.retry_timeout))
-            # If the release was retried, "lost" may only mean that the first attempt already released the lease.
-            revoked = [] if response.is_replay else response.json()["lost"]
+            revoked = self._transport.send(request, timeout=min(remaining, self._transport.retry_timeout)).lost_leases()
         except ServiceError as error:
             _log.warning("Releasing %d leases failed, so they will expire instead: %s", len(leases), error)
             return
@@ -175,7 +173,7 @@ class LeaseManager:
 
     def _return_messages(self, queue_path: str, lease_ids: Sequence[str]) -> None:
         if lease_ids:
-            request = keyed_request("POST", f"{queue_path}/nack", {"leaseIds": lease_ids, "delayMs": 0})
+            request = ending_request(f"{queue_path}/nack", {"leaseIds": lease_ids, "delayMs": 0})
             self._transport.send(request, timeout=self._undo_timeout)
 
     def _renew(self, lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:

@@ -23,8 +23,6 @@ class Message:
     delivery_count: int
     """1 for the first delivery."""
     enqueued_at: datetime
-    scheduled_at: datetime | None = None
-    """The time of the schedule's run that enqueued the message, if a schedule did."""
 
     def __post_init__(self) -> None:
         # Replaced on delivery. A message that a test constructs never expires.

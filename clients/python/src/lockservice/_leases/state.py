@@ -86,7 +86,7 @@ class LeaseState:
     @classmethod
     def from_grant(cls, grant: Any, sent_at: float, route: str) -> LeaseState:
         expires_at = sent_at + (grant["waitedMs"] + grant["ttlMs"]) / 1000
-        name = grant.get("name") or grant.get("key") or ", ".join(lock["name"] for lock in grant.get("locks", []))
+        name = grant.get("name") or grant.get("key", "")
         return cls(grant["leaseId"], grant["fencingToken"], grant["ttlMs"] / 1000, expires_at, name, route)
 
     @property

@@ -6,8 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._clock import Duration
-from .._http.messages import keyed_request
-from .._json import fields, parse
+from .._json import parse
 from .._leases.state import LeaseState
 from ..models import ElectionState
 from .lease import Acquirable, Lease
@@ -15,16 +14,11 @@ from .resource import Observable
 
 
 class Leadership(Lease):
-    """The leader's lease. Its fencing token is the term."""
+    """The leader's lease. Its fencing token is the term, and ``release`` resigns."""
 
     def proclaim(self, value: Any) -> None:
         """Replaces the JSON value that observers see for the leader."""
         self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
-
-    def resign(self, successor: str | None = None) -> None:
-        """Hands leadership to ``successor`` if that candidate is waiting, and otherwise to the next candidate."""
-        body = fields(lease_id=self.lease_id, successor=successor)
-        self._end_with(keyed_request("POST", self._resource._path("resign"), body))
 
 
 class Election(Acquirable[Leadership], Observable):

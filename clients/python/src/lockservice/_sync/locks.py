@@ -1,11 +1,11 @@
 # Generated from _async/locks.py by scripts/generate_sync.py. Do not edit.
-"""Locks and multilocks."""
+"""Locks."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from .._http.messages import json_request, keyed_request
+from .._http.messages import ending_request, json_request
 from .._json import parse
 from .._leases.state import LeaseState
 from ..models import LockMode, LockState
@@ -23,7 +23,7 @@ class LockLease(Lease):
     def reopen(self) -> None:
         """Releases the lock and makes it available immediately, even if its ``min_hold`` has not passed."""
         body = {"leaseId": self.lease_id, "reopen": True}
-        self._end_with(keyed_request("POST", self._resource._path("release"), body))
+        self._end_with(ending_request(self._resource._path("release"), body))
 
 
 class Lock(Acquirable[LockLease], Observable):
@@ -33,7 +33,10 @@ class Lock(Acquirable[LockLease], Observable):
     _timeout_code = "lock-held"
 
     def acquire(self) -> LockLease:
-        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``."""
+        """Acquires the lock. Raises ``LockHeld`` if it is not available within the handle's ``wait``.
+
+        With ``min_hold``, it raises ``AlreadyRan`` if another client has run the job.
+        """
         return self._acquire()
 
     def get(self) -> LockState:
@@ -51,28 +54,3 @@ class Lock(Acquirable[LockLease], Observable):
 
     def _new_lease(self, grant: Any, state: LeaseState) -> LockLease:
         return LockLease(self, state, grant["mode"])
-
-
-class MultilockLease(Lease):
-    """Several locks that are held with one lease and one fencing token. ``locks`` lists their names."""
-
-    def __init__(self, resource: Resource, state: LeaseState, locks: list[str]) -> None:
-        super().__init__(resource, state)
-        self.locks = locks
-
-
-class Multilock(Acquirable[MultilockLease]):
-    """Several locks that are acquired atomically. Use it as a context manager or decorator."""
-
-    _collection = "multilocks"
-    _timeout_code = "lock-held"
-
-    def acquire(self) -> MultilockLease:
-        """Acquires all locks. Raises ``LockHeld`` if they are not all available within the handle's ``wait``."""
-        return self._acquire()
-
-    def _acquire_path(self) -> str:
-        return "/v1/multilocks/acquire"
-
-    def _new_lease(self, grant: Any, state: LeaseState) -> MultilockLease:
-        return MultilockLease(self, state, [lock["name"] for lock in grant["locks"]])

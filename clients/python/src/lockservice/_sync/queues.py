@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
-from .._http.messages import keyed_request, path_segment
+from .._http.messages import ending_request, keyed_request, path_segment
 from .._json import duration_fields, fields, parse
 from .._leases.message import Message
 from ..errors import LeaseLost
@@ -85,7 +85,7 @@ class Queue(Resource):
             concurrency: The maximum number of handlers that run at the same time.
             lease: How soon a message is redelivered if this process dies. It is renewed while the handler runs.
             retry_delay: A fixed delay before a message is delivered again after its handler has failed. By
-                default the delay doubles with each failure, starting at the queue's ``backoff`` or else at 1 s.
+                default the delay doubles with each failure, starting at the queue's ``backoff`` (1 s unless set).
             shutdown_timeout: How long running handlers may continue once the consumer is stopping, or ``math.inf``.
                 Then ``message.lost`` is set, a task is cancelled, and the message is returned within 3 s.
             stop: The event that ends the consumer.
@@ -113,8 +113,8 @@ class Queue(Resource):
         """
         if not messages:
             return
-        lost = (self._post("ack", {"leaseIds": [message.lease_id for message in messages]}))["lost"]
-        if lost:
+        request = ending_request(self._path("ack"), {"leaseIds": [message.lease_id for message in messages]})
+        if lost := (self._session.transport.send(request)).lost_leases():
             ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
             raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
 
@@ -125,7 +125,7 @@ class Queue(Resource):
         """
         if messages:
             body = fields(lease_ids=[message.lease_id for message in messages], reason=reason)
-            self._post("nack", {**body, **duration_fields(delay=delay)})
+            self._session.send(ending_request(self._path("nack"), body | duration_fields(delay=delay)))
 
     def get(self) -> QueueState:
         """Returns the message counts and the settings."""
@@ -187,11 +187,9 @@ class Queue(Resource):
         """Deletes the messages in a state and returns their number. Leased messages are never purged."""
         return int((self._post("purge", {"state": state}, reason=reason))["purged"])
 
-    def redrive(
-        self, max_messages: int | None = None, *, message_ids: Sequence[str] | None = None, reason: str | None = None
-    ) -> int:
+    def redrive(self, *, message_ids: Sequence[str] | None = None, reason: str | None = None) -> int:
         """Moves dead letters back into the queue, by default all of them, and returns their number."""
-        body = fields(max=max_messages, message_ids=message_ids)
+        body = fields(message_ids=message_ids)
         return int((self._post("redrive", body, reason=reason))["redriven"])
 
     def remove(self, *, reason: str | None = None) -> None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._clock import Duration, wait_seconds
+from .._clock import Duration, to_ms, wait_seconds
+from .._http.messages import Request, keyed_request
 from .._json import parse
 from ..models import RateLimitState
 from .resource import Resource
@@ -26,7 +27,11 @@ class RateLimit(Resource):
 
     def take(self, cost: int = 1, *, wait: Duration = 0) -> RateLimitState:
         """Takes ``cost`` from the limit. Raises ``RateLimited`` if that is not possible within ``wait``."""
-        build = self._waiting_post("take", {**self._options, "cost": cost})
+
+        def build(seconds: float) -> Request:
+            body = {**self._options, "cost": cost, "waitMs": to_ms(seconds)}
+            return keyed_request("POST", self._path("take"), body, seconds)
+
         response = self._session.long_poll(build, wait_seconds(wait), timeout_codes=["rate-limited"])
         return parse(RateLimitState, response.json())
 

@@ -1,12 +1,11 @@
 # Generated from _async/semaphores.py by scripts/generate_sync.py. Do not edit.
-"""Semaphores, and pools of named resources."""
+"""Semaphores."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Any
 
-from .._json import fields, parse
+from .._json import parse
 from .._leases.state import LeaseState
 from ..models import SemaphoreState
 from .lease import Acquirable, Lease
@@ -14,12 +13,11 @@ from .resource import Observable, Resource
 
 
 class PermitLease(Lease):
-    """Held permits. ``permits`` is their number. In a pool, ``members`` names the resources that were assigned."""
+    """Held permits. ``permits`` is their number."""
 
-    def __init__(self, resource: Resource, state: LeaseState, permits: int, members: list[str]) -> None:
+    def __init__(self, resource: Resource, state: LeaseState, permits: int) -> None:
         super().__init__(resource, state)
         self.permits = permits
-        self.members = members
 
 
 class Semaphore(Acquirable[PermitLease], Observable):
@@ -36,14 +34,9 @@ class Semaphore(Acquirable[PermitLease], Observable):
         """Returns the limit, the holders and the waiters. Raises ``NotFound`` if the semaphore does not exist."""
         return parse(SemaphoreState, self._get())
 
-    def set(
-        self, limit: int | None = None, *, members: Sequence[str] | None = None, reason: str | None = None
-    ) -> SemaphoreState:
-        """Creates or changes a permanent semaphore.
-
-        Pass ``members`` instead of ``limit`` to create a pool: a semaphore whose permits have names.
-        """
-        return parse(SemaphoreState, self._put(fields(limit=limit, members=members), reason=reason))
+    def set(self, limit: int, *, reason: str | None = None) -> SemaphoreState:
+        """Creates a permanent semaphore with ``limit`` permits, or changes its limit."""
+        return parse(SemaphoreState, self._put({"limit": limit}, reason=reason))
 
     def remove(self, *, reason: str | None = None) -> None:
         """Deletes the semaphore. Fails with the code ``in-use`` while permits are held."""
@@ -54,4 +47,4 @@ class Semaphore(Acquirable[PermitLease], Observable):
         self._delete(force=True, reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> PermitLease:
-        return PermitLease(self, state, grant["permits"], grant.get("members", []))
+        return PermitLease(self, state, grant["permits"])

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 from .._clock import now, to_ms
 from .._http.endpoints import Endpoints
-from .._http.messages import MAX_WAIT, Request, Response, keyed_request, with_query
+from .._http.messages import MAX_WAIT, Request, Response, lease_request, with_query
 from .._http.transport import Transport, OnAbandoned
 from .._json import parse
 from .._leases.manager import LeaseManager
@@ -105,7 +105,7 @@ class Session:
         """
 
         def build(seconds: float) -> Request:
-            return keyed_request("POST", path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
+            return lease_request(path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
 
         lease_manager = self.lease_manager
         reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None
