@@ -68,7 +68,7 @@ for (const release of readdirSync(baselines).filter((name) => /^\d/.test(name)))
 // The remaining tests check the comparison itself, on an edited excerpt of the document.
 const ACQUIRE = "/v1/locks/{name}/acquire";
 const LIST = "/v1/locks";
-const PREVIEW = "/v1/fences/{name}/pass";
+const PREVIEW = "/v1/rate-limits/{name}/take";
 
 function breakingChangesOf(edit) {
   const excerpt = () => ({
@@ -109,7 +109,7 @@ const breaking = {
 
 const compatible = {
   "a removed preview operation": ({ paths }) => delete paths[PREVIEW],
-  "a preview's field of another type": ({ preview }) => (preview.properties.fencingToken.type = "string"),
+  "a preview's field of another type": ({ preview }) => (preview.properties.limit.type = "string"),
   "a preview that becomes stable": ({ paths }) => delete paths[PREVIEW].post["x-stability"],
   "a new operation": ({ paths }) => (paths["/v1/zones"] = paths[LIST]),
   "a new optional query parameter": ({ list }) => list.parameters.push({ name: "zone", in: "query" }),
