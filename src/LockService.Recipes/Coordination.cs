@@ -1,7 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Hosting;
-using LockService.Recipes.Leases.Ranking;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Semaphores;
@@ -102,9 +101,6 @@ public sealed class Coordination : IAsyncDisposable
 
     /// <summary>Queues.</summary>
     internal QueueRecipe Queues => Get<QueueRecipe>();
-
-    /// <summary>The most contended resources of the last minutes.</summary>
-    internal HotResources Hot => Get<HotResources>();
 
     /// <summary>
     /// Completes after the first connection to ZooKeeper: with null if this version supports the stored layout, and otherwise with the

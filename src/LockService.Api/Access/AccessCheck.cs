@@ -87,12 +87,14 @@ internal static class AccessCheck
     internal static Func<string, string, bool> Allowed(HttpContext context, Verb verb) =>
         context.Caller is { } caller ? (kind, name) => caller.Permissions.Allow(verb, kind, name) : (_, _) => true;
 
-    /// <summary>Returns a predicate for the kinds and names that the client may read, to filter results that span several kinds.</summary>
     /// <exception cref="ProblemException">The client may not read any resource of these kinds.</exception>
-    internal static Func<string, string, bool> Readable(HttpContext context, IReadOnlyList<string> kinds) =>
-        context.Caller is not { } caller || kinds.Any(kind => caller.Permissions.AllowSome(Verb.Read, kind))
-            ? Allowed(context, Verb.Read)
-            : throw new ProblemException(new Forbidden(Verb.Read, kinds[0], "*"));
+    internal static void RequireSomeReadable(HttpContext context, IReadOnlyList<string> kinds)
+    {
+        if (context.Caller is { } caller && !kinds.Any(kind => caller.Permissions.AllowSome(Verb.Read, kind)))
+        {
+            throw new ProblemException(new Forbidden(Verb.Read, kinds[0], "*"));
+        }
+    }
 
     private static bool AdmitsPath(HttpContext context, CallerIdentity caller, RouteAccess access)
     {

@@ -7,7 +7,6 @@ using LockService.Api.Requests;
 using LockService.Api.Responses;
 using LockService.Contracts.Leases;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Leases.Ranking;
 using LockService.Recipes.Locks;
 using LockService.Store.Feeds;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -79,7 +78,7 @@ internal static class LeaseEndpoints
     )
     {
         // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
-        AccessCheck.Readable(context, HotResource.Kinds);
+        AccessCheck.RequireSomeReadable(context, LeasedResource.RevocableKinds);
         Subscription<RevokedLease> events = await manyLeases.ListenToRevokedAsync(last.Value, cancellationToken);
         return events.ToStream();
     }

@@ -13,10 +13,6 @@ internal static class ServiceExamples
                 { "version": "0.1.0", "instanceId": "5f0c1a7e", "draining": false, "zooKeeper": { "state": "connected", "sessionId": "0x1000a2b3c4d0001",
                   "sessionTimeoutMs": 10000, "server": "127.0.0.1:2181", "ensemble": [{ "address": "127.0.0.1:2181", "state": "standalone" }] }, "ready": true }
                 """,
-            ["listHotResources"] = """
-                { "by": "waits", "windowMs": 300000,
-                  "items": [{ "kind": "locks", "name": "report", "grants": 15, "rejections": 2, "waits": 12, "waitedMs": 3400, "heldMs": 9000 }] }
-                """,
             ["getLive"] = """{ "status": "live" }""",
             ["getReady"] = """{ "status": "ready" }""",
             ["getHealth"] = """{ "status": "ready" }""",

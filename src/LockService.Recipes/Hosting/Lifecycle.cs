@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes.Leases.Expiry;
-using LockService.Recipes.Leases.Ranking;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Queues.Cleanup;
@@ -36,7 +35,6 @@ internal sealed class Lifecycle(ServiceProvider container)
 
         SessionManager sessions = Get<SessionManager>();
         Get<InstanceLifetime>().Start(() => sessions.IsReady);
-        Get<HotResources>().Start();
         Get<CommitPipelines>().Start();
         Get<TurnTaking>().Start();
         Get<RemoteGrantWatcher>().Start();

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Ranking;
 using LockService.Store;
 using LockService.Store.Telemetry;
 
@@ -9,7 +8,7 @@ namespace LockService.Recipes.Leases;
 /// <summary>The metrics of leases: wait time, hold time, rejections and the reasons for which leases end. Thread-safe.</summary>
 /// <remarks>
 /// A time series for each resource name would be too many. So series are tagged by kind, and only the configured names
-/// (<see cref="NameLabels"/>) get a name tag. A subscriber to <see cref="Used"/> sees every name.
+/// (<see cref="NameLabels"/>) get a name tag.
 /// </remarks>
 internal sealed class LeaseMetrics
 {
@@ -64,31 +63,21 @@ internal sealed class LeaseMetrics
         );
     }
 
-    /// <summary>Reports each grant, rejection, wait and hold with the resource's path. Handlers run on the request's thread.</summary>
-    internal event Action<string, ResourceUsage>? Used;
-
     /// <summary>Records a finished acquire request.</summary>
     /// <param name="request">The request.</param>
     /// <param name="result">The result; null if the request failed or was cancelled.</param>
     /// <param name="waited">The duration of the request.</param>
     internal void AcquireCompleted(LeaseRequest request, AcquireResult? result, TimeSpan waited)
     {
-        bool isGranted = result is AcquireResult.Granted;
-        bool isRejected = result is AcquireResult.Held or AcquireResult.LimitConflict;
-        if (isGranted)
+        if (result is AcquireResult.Granted)
         {
             Granted(request.Resources[0].Path, waited);
         }
-        else if (isRejected)
+        else if (result is AcquireResult.Held or AcquireResult.LimitConflict)
         {
             Interlocked.Increment(ref KindOf(request.Resources[0].Path).Rejected);
         }
-
-        Report(request, new ResourceUsage { Grants = isGranted ? 1 : 0, Rejections = isRejected ? 1 : 0 });
     }
-
-    /// <summary>Records that a request has waited in a queue, whatever its outcome.</summary>
-    internal void Waited(LeaseRequest request, TimeSpan time) => Report(request, new ResourceUsage { Waits = 1, Waited = time });
 
     /// <summary>Records a grant on the resource with the given path.</summary>
     internal void Granted(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tags);
@@ -114,21 +103,11 @@ internal sealed class LeaseMetrics
         {
             _held.Record(time.TotalSeconds, kind.Tags);
         }
-
-        Used?.Invoke(resource, new ResourceUsage { Held = time });
     }
 
     /// <summary>Records that lost znodes of the resource with the given path were replaced.</summary>
     internal void Repaired(string resource, int count) =>
         Interlocked.Add(ref _kinds[LeaseResource.NameOf(LeaseResource.PathOf(resource))].Repaired, count);
-
-    private void Report(LeaseRequest request, ResourceUsage usage)
-    {
-        foreach (LeaseResource resource in request.Resources)
-        {
-            Used?.Invoke(resource.Path, usage);
-        }
-    }
 
     /// <summary>Selects the series for a path of the form <c>root/folder/name</c>.</summary>
     private KindCounts KindOf(string directory)

@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Expiry;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
-using LockService.Recipes.Leases.Ranking;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Tracking;
@@ -19,7 +18,6 @@ internal static class LeaseRegistration
 {
     internal static void AddLeases(this IServiceCollection services)
     {
-        services.AddRecipe<HotResources>();
         services.AddSingleton(provider => new WaiterKind("leases", provider.GetRequiredService<LocalWaiters>().Limit));
         services.AddSingleton<ExpiryReminders>();
         services.AddSingleton<LeaseObserver>();

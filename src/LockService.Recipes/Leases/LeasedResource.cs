@@ -7,6 +7,9 @@ namespace LockService.Recipes.Leases;
 /// <param name="Name">Its name.</param>
 public sealed record LeasedResource(string Kind, string Name)
 {
+    /// <summary>The kinds of resource that can be force-released.</summary>
+    public static IReadOnlyList<string> RevocableKinds { get; } = [.. LeaseKind.Queued.Select(kind => kind.Folder)];
+
     /// <summary>Whether the lease was acquired as a multi-lock, even if it covers only one lock.</summary>
     public bool IsMultiLock { get; private init; }
 

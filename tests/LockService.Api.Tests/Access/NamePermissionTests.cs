@@ -70,22 +70,6 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
     }
 
     [Fact]
-    public async Task Hot_resources_are_filtered_by_read_permission()
-    {
-        string group = Guid.NewGuid().ToString("n");
-        Caller owner = await service.AddAsync("owner", "admin *");
-        foreach (string path in new[] { $"/v1/locks/{group}.a/acquire", $"/v1/locks/{group}.b/acquire", $"/v1/once/{group}.a" })
-        {
-            (await owner.PostAsync(path)).Expect(200);
-        }
-
-        Caller reader = await service.AddAsync("reader", $"read locks/{group}.a*", $"read once/{group}.b*");
-        JsonArray items = (await reader.GetAsync("/v1/hot?by=churn")).Expect(200).Json["items"]!.AsArray();
-
-        Assert.Equal($"locks {group}.a", $"{items.Single()!["kind"]} {items.Single()!["name"]}");
-    }
-
-    [Fact]
     public async Task List_reveals_only_readable_names()
     {
         string group = Guid.NewGuid().ToString("n");

@@ -101,7 +101,6 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     [InlineData("DELETE", "/v1/config/a", "admin config/a")]
     [InlineData("GET", "/v1/status", "read service/*")]
     [InlineData("GET", "/metrics", "read service/*")]
-    [InlineData("GET", "/v1/hot", "read locks/*")]
     public async Task Forbidden_response_names_the_missing_permission(string method, string path, string missing)
     {
         Caller powerless = await service.AddAsync("nothing");

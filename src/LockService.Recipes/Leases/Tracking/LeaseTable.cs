@@ -295,15 +295,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         }
     }
 
-    /// <summary>Returns up to <paramref name="maxCount"/> tracked leases, with their cached content and their <see cref="Age"/>.</summary>
-    internal (string Path, object? Content, TimeSpan Age)[] Present(int maxCount)
-    {
-        lock (_gate)
-        {
-            return [.. _byPath.Values.Take(maxCount).Select(lease => (lease.Path, lease.Content, clock.GetElapsedTime(lease.GrantedAt)))];
-        }
-    }
-
     /// <summary>
     /// Returns the remaining times of lock delays, and of leases whose holders seem to have stopped renewing, longest unrenewed first.
     /// </summary>

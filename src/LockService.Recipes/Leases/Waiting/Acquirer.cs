@@ -22,7 +22,6 @@ internal sealed class Acquirer(
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
     OverdueLeases overdue,
-    LeaseMetrics metrics,
     TimeProvider clock
 )
 {
@@ -30,23 +29,13 @@ internal sealed class Acquirer(
     internal async Task<AcquireResult> AcquireAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         Acquisition acquisition = NewAcquisition(request);
-        try
-        {
-            AcquireResult result = await acquisition.RunAsync(cancellationToken);
+        AcquireResult result = await acquisition.RunAsync(cancellationToken);
 
-            // A request that does not wait must not be rejected because of a lease whose expiry is overdue.
-            bool isRejectedAtOnce = result is AcquireResult.Held && !acquisition.HasQueued;
-            return isRejectedAtOnce && await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken)
-                ? await NewAcquisition(request).RunAsync(cancellationToken)
-                : result;
-        }
-        finally
-        {
-            if (acquisition.HasQueued)
-            {
-                metrics.Waited(request, clock.GetElapsedTime(request.ArrivedAt));
-            }
-        }
+        // A request that does not wait must not be rejected because of a lease whose expiry is overdue.
+        bool isRejectedAtOnce = result is AcquireResult.Held && !acquisition.HasQueued;
+        return isRejectedAtOnce && await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken)
+            ? await NewAcquisition(request).RunAsync(cancellationToken)
+            : result;
     }
 
     private Acquisition NewAcquisition(LeaseRequest request) =>
