@@ -178,7 +178,7 @@ public sealed class SuspectedCallerTests
                 {
                     "multi-lock" => instance.MultiLocks.ReleaseAsync(lease, null),
                     "permits" => instance.Semaphores.ReleaseAsync("x", lease, null),
-                    "lead" => instance.Elections.ResignAsync("x", lease, null, null),
+                    "lead" => instance.Elections.ResignAsync("x", lease, null),
                     "once loader" => instance.Once.ReleaseAsync("x", lease, null),
                     _ => instance.Locks.ReleaseAsync("x", lease, null),
                 }

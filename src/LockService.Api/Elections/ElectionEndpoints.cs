@@ -111,16 +111,11 @@ internal static class ElectionEndpoints
         );
 
     /// <summary>Resign leadership</summary>
-    /// <remarks>
-    /// Ends the leader's lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is.
-    /// If several candidates have the successor's name, one that belongs to your principal is preferred.
-    /// </remarks>
+    /// <remarks>Ends the leader's lease, and elects the first waiting candidate.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ResignAsync(
-        Command<ResignRequest> command,
-        ElectionRecipe elections,
-        HttpContext context
-    ) =>
-        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.Principal)
+        Command<ReleaseRequest> command,
+        ElectionRecipe elections) =>
+        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Key)
             ? TypedResults.NoContent()
             : new LeaseLost();
 

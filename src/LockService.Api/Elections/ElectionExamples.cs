@@ -24,7 +24,7 @@ internal static class ElectionExamples
             ["campaign"] = """{ "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "ttlMs": 600000, "waitMs": 0 }""",
             ["renewLeadership"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
             ["proclaim"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "value": { "address": "10.0.0.3:7001" } }""",
-            ["resign"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "successor": "node-5" }""",
+            ["resign"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
         },
         Replies = new Dictionary<string, string>
         {

@@ -37,8 +37,7 @@ internal static class LeaseTranslation
             lease.Locks is null
                 ? null
                 : [.. lease.Locks.Select(member => new LeasedLock(member.Name, member.Mode.ToReply(), lease.Holder.FencingToken))],
-            lease.Permits,
-            lease.PoolMembers
+            lease.Permits
         );
 
     private static SentEvent ToSent(RevokedLease change) =>

@@ -15,14 +15,14 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Semaphores;
 
-/// <summary>The endpoints for counting semaphores and resource pools.</summary>
+/// <summary>The endpoints for counting semaphores.</summary>
 internal static class SemaphoreEndpoints
 {
     public static void MapSemaphores(this IEndpointRouteBuilder routes)
     {
         RouteGroupBuilder semaphores = routes
             .MapGroup("/v1/semaphores")
-            .WithTag("Semaphores", "Counting semaphores and pools of named resources.")
+            .WithTag("Semaphores", "Counting semaphores with leases.")
             .WithMetadata(SemaphoreExamples.All)
             .WithStoreProblems()
             .WithPermission("semaphores");
@@ -58,9 +58,8 @@ internal static class SemaphoreEndpoints
 
     /// <summary>Create or configure a semaphore</summary>
     /// <remarks>
-    /// Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect
-    /// immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and
-    /// waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The
+    /// Sets the number of permits. The change takes effect immediately, and current holders keep their permits. After a reduction, no
+    /// permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. The
     /// semaphore exists until you delete it.
     /// </remarks>
     private static async Task<Results<Tagged<Ok<SemaphoreReply>>, SemaphoreChanged>> SetAsync(
@@ -72,7 +71,7 @@ internal static class SemaphoreEndpoints
     {
         SemaphoreState? state = await semaphores.SetAsync(
             command.Name,
-            command.Body.ToRecipe(),
+            (int)command.Body.Limit!.Value,
             conditions.ToCondition(),
             command.Key,
             cancellationToken
@@ -83,9 +82,9 @@ internal static class SemaphoreEndpoints
     /// <summary>Acquire permits</summary>
     /// <remarks>
     /// Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`;
-    /// disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large
-    /// one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the
-    /// request, so renew it before then. Send `limit` to create the semaphore if it does not exist.
+    /// disconnecting cancels the wait. Waiters are served in arrival order, so small requests do not overtake a large one. The lease is
+    /// valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the
+    /// semaphore if it does not exist.
     /// </remarks>
     private static async Task<Results<Ok<PermitLeaseReply>, NoPermits, LimitMismatch, SemaphoreNotFound, LeaseLost>> AcquireAsync(
         Command<AcquirePermitsRequest> command,
@@ -137,7 +136,7 @@ internal static class SemaphoreEndpoints
 
     /// <summary>Get a semaphore's holders and waiters</summary>
     /// <remarks>
-    /// The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A
+    /// The read is linearizable. The `ETag` covers only the limit, so `If-None-Match` returns 304 even if the holders have changed. A
     /// semaphore that was created implicitly by acquire has no `ETag`.
     /// </remarks>
     private static async Task<Results<Tagged<Ok<SemaphoreReply>>, NotModified, SemaphoreNotFound>> GetAsync(
@@ -207,7 +206,7 @@ internal static class SemaphoreEndpoints
     /// Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you
     /// disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send
     /// `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for
-    /// changed settings or for waiters that give up.
+    /// a changed limit or for waiters that give up.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
         NameInPath path,

@@ -13,9 +13,6 @@ namespace LockService.Api.Semaphores;
 /// <summary>Maps between the recipes' semaphore types and the API's request and response types.</summary>
 internal static class SemaphoreTranslation
 {
-    internal static SemaphoreSettings ToRecipe(this SetSemaphoreRequest request) =>
-        new(request.Members?.Count ?? (int)request.Limit!.Value, request.Members);
-
     internal static PermitOptions ToRecipe(this AcquirePermitsRequest request, string address, string? principal, KeyedRequest? key) =>
         new()
         {
@@ -34,7 +31,6 @@ internal static class SemaphoreTranslation
         new(
             grant.Name,
             grant.Permits,
-            grant.Members,
             grant.LeaseId,
             grant.FencingToken,
             grant.Owner,
@@ -49,7 +45,6 @@ internal static class SemaphoreTranslation
             state.Name,
             state.Limit,
             state.Available,
-            state.Members,
             [.. state.Holders.Select(ToReply)],
             [
                 .. state.Waiters.Select(waiter => new PermitWaiterReply(
@@ -66,7 +61,6 @@ internal static class SemaphoreTranslation
         new(
             holder.Owner,
             holder.Permits,
-            holder.Members,
             holder.FencingToken,
             holder.AcquiredAt,
             holder.Remaining.ToMilliseconds(),
@@ -87,7 +81,6 @@ internal static class SemaphoreTranslation
                     change.Name,
                     change.Owner,
                     change.Permits,
-                    change.Members,
                     change.FencingToken,
                     change.Remaining?.ToMilliseconds()
                 ),

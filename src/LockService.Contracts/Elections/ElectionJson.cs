@@ -6,7 +6,6 @@ namespace LockService.Contracts.Elections;
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(CampaignRequest))]
 [JsonSerializable(typeof(ProclaimRequest))]
-[JsonSerializable(typeof(ResignRequest))]
 [JsonSerializable(typeof(LeadershipReply))]
 [JsonSerializable(typeof(ElectionReply))]
 [JsonSerializable(typeof(ElectionListReply))]

@@ -21,7 +21,6 @@ namespace LockService.Contracts.Leases;
 /// <param name="Metadata">The metadata that the holder sent with its request.</param>
 /// <param name="Locks">For a multi-lock: its locks, sorted by name.</param>
 /// <param name="Permits">For a semaphore: the number of permits held.</param>
-/// <param name="Members">For a pool: the pool members held.</param>
 public sealed record LeaseStateReply(
     [property: Required] string Kind,
     [property: Required] IReadOnlyList<string> Names,
@@ -33,6 +32,5 @@ public sealed record LeaseStateReply(
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required] IReadOnlyDictionary<string, string> Metadata,
     IReadOnlyList<LeasedLock>? Locks = null,
-    int? Permits = null,
-    IReadOnlyList<string>? Members = null
+    int? Permits = null
 );

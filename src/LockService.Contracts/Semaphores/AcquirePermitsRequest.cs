@@ -8,7 +8,7 @@ namespace LockService.Contracts.Semaphores;
 /// <summary>A request to acquire permits from a semaphore. All fields are optional.</summary>
 public sealed record AcquirePermitsRequest : IOwnedRequest, IWaitingRequest, IValidatableObject
 {
-    /// <summary>The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none.</summary>
+    /// <summary>The number of permits to acquire. Either all are granted or none.</summary>
     [Range(1, SetSemaphoreRequest.MaxLimit), DefaultValue(1L)]
     public long Permits { get; set; } = 1;
 

@@ -5,14 +5,10 @@ namespace LockService.Contracts.Semaphores;
 /// <summary>A granted or renewed lease on permits of a semaphore.</summary>
 /// <param name="Name">The semaphore's name.</param>
 /// <param name="Permits">The number of permits held.</param>
-/// <param name="Members">For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted.</param>
 /// <param name="LeaseId">
 /// The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients.
 /// </param>
-/// <param name="FencingToken">
-/// The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain
-/// semaphore, several holders can have the same token.
-/// </param>
+/// <param name="FencingToken">The fencing token. Holders that were granted their permits together have the same token.</param>
 /// <param name="Owner">The `owner` sent with the request, or the client's IP address if none was sent.</param>
 /// <param name="TtlMs">
 /// The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
@@ -26,7 +22,6 @@ namespace LockService.Contracts.Semaphores;
 public sealed record PermitLeaseReply(
     [property: Required] string Name,
     [property: Required] int Permits,
-    IReadOnlyList<string>? Members,
     [property: Required] string LeaseId,
     [property: Required] long FencingToken,
     [property: Required] string Owner,

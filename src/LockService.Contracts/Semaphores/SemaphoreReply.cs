@@ -7,7 +7,6 @@ namespace LockService.Contracts.Semaphores;
 /// <param name="Name">The semaphore's name.</param>
 /// <param name="Limit">The total number of permits.</param>
 /// <param name="Available">The number of permits that are not held.</param>
-/// <param name="Members">For a pool: all of its members. Otherwise omitted.</param>
 /// <param name="Holders">The first 100 holders.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">The total number of waiters.</param>
@@ -15,7 +14,6 @@ public sealed record SemaphoreReply(
     [property: Required] string Name,
     [property: Required] int Limit,
     [property: Required] int Available,
-    IReadOnlyList<string>? Members,
     [property: Required] IReadOnlyList<PermitHolderReply> Holders,
     [property: Required] IReadOnlyList<PermitWaiterReply> Waiters,
     [property: Required] int QueueLength
@@ -24,7 +22,6 @@ public sealed record SemaphoreReply(
 /// <summary>A holder of permits.</summary>
 /// <param name="Owner">The `owner` that the holder sent, or its IP address.</param>
 /// <param name="Permits">The number of permits held.</param>
-/// <param name="Members">For a pool: the members held. Otherwise omitted.</param>
 /// <param name="FencingToken">The holder's fencing token.</param>
 /// <param name="AcquiredAt">When the permits were granted (wall-clock time, for display).</param>
 /// <param name="RemainingMs">The approximate time left on the holder's lease, in milliseconds.</param>
@@ -32,7 +29,6 @@ public sealed record SemaphoreReply(
 public sealed record PermitHolderReply(
     [property: Required] string Owner,
     [property: Required] int Permits,
-    IReadOnlyList<string>? Members,
     [property: Required] long FencingToken,
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required] long RemainingMs,
@@ -69,7 +65,6 @@ public sealed record SemaphoreListReply(
 /// <param name="Name">The semaphore's name.</param>
 /// <param name="Owner">The owner of the holder or waiter that the event is about.</param>
 /// <param name="Permits">The number of permits held or requested.</param>
-/// <param name="Members">For a pool: the members that the holder has or had.</param>
 /// <param name="FencingToken">The holder's fencing token.</param>
 /// <param name="RemainingMs">
 /// The approximate time left on the lease, in milliseconds. Present in `acquired`, `renewed` and `expiring-soon` events.
@@ -78,7 +73,6 @@ public sealed record SemaphoreEventReply(
     [property: Required] string Name,
     string? Owner,
     [property: Required] int Permits,
-    IReadOnlyList<string>? Members,
     long? FencingToken,
     long? RemainingMs
 );

@@ -28,8 +28,7 @@ namespace LockService.Recipes.Elections;
 /// <item>A campaign acquires the lock. The zxid of the grant is the term.</item>
 /// <item>Proclaiming changes the leader's published value. It writes the election's document and leaves the lease's znode alone, because
 /// any write to that znode would count as a renewal.</item>
-/// <item>Resigning releases the lock. The leader may name a successor, which is granted the lease in the same write, ahead of earlier
-/// candidates.</item>
+/// <item>Resigning releases the lock. The same write elects the first waiting candidate.</item>
 /// </list>
 /// <para>A paused leader may keep working after its lease has expired. The systems that it controls must therefore reject requests with a
 /// lower term than the highest they have seen. The operations follow etcd's election API (campaign, proclaim, resign, observe).</para>
@@ -163,35 +162,13 @@ internal sealed class ElectionRecipe(
         );
     }
 
-    /// <summary>Releases the leader's lease. Cannot be cancelled.</summary>
+    /// <summary>Releases the leader's lease, and elects the first waiting candidate. Cannot be cancelled.</summary>
     /// <param name="name">The election.</param>
     /// <param name="leaseId">The lease.</param>
-    /// <param name="successor">
-    /// The candidate that should lead next. If null or not campaigning, the first candidate in the queue is elected.
-    /// </param>
     /// <param name="key">The idempotency key; null for none. A retry with the same key also reports success.</param>
-    /// <param name="principal">
-    /// The caller's authenticated identity; null if authentication is off. If several candidates have the successor's name, one with this
-    /// principal is preferred.
-    /// </param>
     /// <returns>False if the lease had already ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
-    public Task<bool> ResignAsync(string name, string leaseId, string? successor, KeyedRequest? key, string? principal = null)
-    {
-        // Candidate names are not unique, so another principal could campaign under the successor's name to capture the handover. Prefer a
-        // candidate with that name and the caller's own principal, and only then any candidate with that name.
-        return leases.ReleaseAsync(
-            leases.Find(name, leaseId),
-            key,
-            successor is null
-                ? null
-                : document =>
-                    document.NameSuccessor(
-                        candidate => candidate.Lease.Owner == successor && candidate.Lease.Principal == principal,
-                        candidate => candidate.Lease.Owner == successor
-                    )
-        );
-    }
+    public Task<bool> ResignAsync(string name, string leaseId, KeyedRequest? key) => leases.ReleaseAsync(leases.Find(name, leaseId), key);
 
     /// <summary>
     /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Cannot be cancelled.

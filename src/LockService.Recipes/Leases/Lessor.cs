@@ -144,17 +144,12 @@ internal sealed class Lessor(
 
     /// <summary>Ends a lease for its holder. Continues if the client disconnects.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal Task<bool> ReleaseAsync(
-        Lease? lease,
-        KeyedRequest? key,
-        Func<LeaseDocument, LeaseDocument>? prefer = null,
-        bool reopens = false
-    ) => EndAsync(lease, new LeaseEnd("") { Reopens = reopens }, key, prefer);
+    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, bool reopens = false) => EndAsync(lease, new LeaseEnd("") { Reopens = reopens }, key);
 
     /// <summary>Revokes one lease of a kind that has no lock delay.</summary>
     /// <returns>False if the lease does not exist.</returns>
     internal Task<bool> RevokeAsync(Lease? lease, KeyedRequest? key) =>
-        EndAsync(lease, new LeaseEnd("", LockEventType.Revoked), key, prefer: null);
+        EndAsync(lease, new LeaseEnd("", LockEventType.Revoked), key);
 
     /// <summary>Revokes all current leases on a resource. Continues if the client disconnects.</summary>
     internal Task ForceReleaseAsync(string name, ForceReleaseOptions options)
@@ -173,7 +168,7 @@ internal sealed class Lessor(
         );
     }
 
-    private Task<bool> EndAsync(Lease? lease, LeaseEnd end, KeyedRequest? key, Func<LeaseDocument, LeaseDocument>? prefer) =>
+    private Task<bool> EndAsync(Lease? lease, LeaseEnd end, KeyedRequest? key) =>
         idempotency.RunAsync(
             key?.WithReserve().AsSingleWrite(),
             async (record, deadline) =>
@@ -183,7 +178,7 @@ internal sealed class Lessor(
                     return false;
                 }
 
-                return await terminator.EndAsync(lease, held, end, deadline, record, prefer);
+                return await terminator.EndAsync(lease, held, end, deadline, record);
             },
             _ => true
         );

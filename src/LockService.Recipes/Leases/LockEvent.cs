@@ -35,9 +35,6 @@ public sealed record LockEvent(LockEventType Type, string Name) : CoordinationEv
     /// <summary>The semaphore permits that are held or requested.</summary>
     internal int Permits { get; init; }
 
-    /// <summary>The pool members of the lease.</summary>
-    internal IReadOnlyList<string>? PoolMembers { get; init; }
-
     /// <summary>
     /// The name of the lease's znode, which is a secret. In a resync event it names the one lease whose events were missed, and is null if
     /// any events may have been missed.

@@ -29,7 +29,4 @@ public sealed record LockGrant(
 
     /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
     internal int Permits { get; init; }
-
-    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
-    internal IReadOnlyList<string>? PoolMembers { get; init; }
 }

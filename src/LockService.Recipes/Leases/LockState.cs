@@ -47,9 +47,6 @@ public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
     /// <summary>The number of semaphore permits held; null for other leases.</summary>
     public int? Permits => Holder.Permits > 0 ? Holder.Permits : null;
 
-    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
-    public IReadOnlyList<string>? PoolMembers => Holder.PoolMembers;
-
     /// <summary>The names of all its locks.</summary>
     public IEnumerable<string> Names => Locks is null ? [Name] : Locks.Select(member => member.Name);
 }
@@ -81,9 +78,6 @@ public sealed record LockHolder(
 
     /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
     internal int Permits { get; init; }
-
-    /// <summary>The pool members assigned to the lease; null unless the semaphore is a pool.</summary>
-    internal IReadOnlyList<string>? PoolMembers { get; init; }
 }
 
 /// <summary>A waiter for a lock.</summary>

@@ -18,14 +18,13 @@ using Microsoft.Extensions.DependencyInjection;
 namespace LockService.Recipes.Semaphores;
 
 /// <summary>
-/// Counting semaphores with leases. A grant never takes the held permits above the limit. A pool is a semaphore whose permits have names,
-/// each assigned to one lease at a time. Waiters are served in arrival order, across instances, so small requests
-/// cannot starve a large one.
+/// Counting semaphores with leases. A grant never takes the held permits above the limit. Waiters are served in arrival order,
+/// across instances, so small requests cannot starve a large one.
 /// </summary>
 /// <remarks>
 /// A semaphore is a lock whose document also stores the limit. The guarantees of <see cref="LockRecipe"/> for leases apply.
 /// <code>
-/// &lt;root&gt;/semaphores/&lt;name&gt;           persistent; data = the limit or pool members, the holders and the waiters
+/// &lt;root&gt;/semaphores/&lt;name&gt;           persistent; data = the limit, the holders and the waiters
 /// &lt;root&gt;/semaphores/&lt;name&gt;/&lt;lease&gt;   persistent; one lease on one or more permits
 /// </code>
 /// <list type="number">
@@ -33,9 +32,8 @@ namespace LockService.Recipes.Semaphores;
 /// it.</item>
 /// <item>A change of the limit writes the same document, so it applies to every later grant.</item>
 /// </list>
-/// <para>Holders that are granted in one transaction share a fencing token, so a token does not identify one holder. In a pool, each holder
-/// of a given member still has a higher token than that member's previous holder. Source: a fair counting semaphore like Curator's
-/// <c>InterProcessSemaphoreV2</c>.</para>
+/// <para>Holders that are granted in one transaction share a fencing token, so a token does not identify one holder. Source: a fair
+/// counting semaphore like Curator's <c>InterProcessSemaphoreV2</c>.</para>
 /// </remarks>
 internal sealed class SemaphoreRecipe(
     [FromKeyedServices("semaphore")] Lessor leases,
@@ -47,36 +45,39 @@ internal sealed class SemaphoreRecipe(
     IdempotentRequests idempotency
 )
 {
+    /// <summary>The maximum number of permits.</summary>
+    public const int MaxLimit = 1_000_000;
+
     /// <summary>
-    /// Sets the limit or the pool members if a condition holds. Holders keep their permits. After a reduction, nothing is granted until
+    /// Sets the limit if a condition holds. Holders keep their permits. After a reduction, nothing is granted until
     /// enough permits are released, and waiters that need more than the new limit are rejected.
     /// </summary>
     /// <param name="name">The semaphore; see <see cref="ResourceName"/>.</param>
-    /// <param name="settings">The new limit or pool members.</param>
+    /// <param name="permits">The new limit, 1 to <see cref="MaxLimit"/>.</param>
     /// <param name="condition">The precondition. A semaphore that was only created implicitly by an acquire counts as not existing.</param>
     /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>
-    /// The state with this request's settings, even if they have been replaced since; null if the condition did not hold.
+    /// The state with this request's limit, even if it has been replaced since; null if the condition did not hold.
     /// </returns>
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<SemaphoreState?> SetAsync(
         string name,
-        SemaphoreSettings settings,
+        int permits,
         StateCondition condition,
         KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
-        ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(condition);
-        settings.ThrowIfInvalid();
+        ArgumentOutOfRangeException.ThrowIfLessThan(permits, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(permits, MaxLimit);
         LeaseResource resource = leases.Resource(name);
         (LeaseDocument Document, long SetBy)? after = await idempotency.RunAsync<(LeaseDocument, long)?>(
             key,
             async (record, deadline) =>
             {
-                var limit = new PermitLimit(settings.Limit, settings.Members, IsSet: true) { Account = StoreAccount.CurrentId };
+                var limit = new PermitLimit(permits, IsSet: true) { Account = StoreAccount.CurrentId };
                 (_, LeaseDocument? next, long zxid) = await leaseStore.ChangeOneAsync(
                     resource,
                     document => Holds(condition, document) ? document.SetLimit(limit).Advance() : null,
@@ -96,14 +97,13 @@ internal sealed class SemaphoreRecipe(
 
         try
         {
-            // Another request may have changed the settings since. The response, even to a retry, shows what this request set.
+            // Another request may have changed the limit since. The response, even to a retry, shows what this request set.
             LockState current = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
             return SemaphoreState.Of(current) with
             {
                 Version = setBy,
-                Limit = settings.Limit,
-                Members = settings.Members,
-                Available = Math.Max(0, settings.Limit - current.Held),
+                Limit = permits,
+                Available = Math.Max(0, permits - current.Held),
             };
         }
         catch (StoreUnavailableException e)
@@ -124,8 +124,8 @@ internal sealed class SemaphoreRecipe(
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Permits, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Permits, options.Limit ?? SemaphoreSettings.MaxLimit);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Limit ?? 1, SemaphoreSettings.MaxLimit);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Permits, options.Limit ?? MaxLimit);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Limit ?? 1, MaxLimit);
         var asked = new AcquireOptions
         {
             Owner = options.Owner,
@@ -334,11 +334,11 @@ internal sealed class SemaphoreRecipe(
 /// <summary>The parameters of a request for permits.</summary>
 public sealed record PermitOptions
 {
-    /// <summary>How many permits, all or none. Default 1, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>.</summary>
+    /// <summary>How many permits, all or none. Default 1, range 1 to <see cref="SemaphoreRecipe.MaxLimit"/>.</summary>
     public int Permits { get; init; } = 1;
 
     /// <summary>
-    /// The expected limit, range 1 to <see cref="SemaphoreSettings.MaxLimit"/>. Default none. A missing semaphore is created with this
+    /// The expected limit, range 1 to <see cref="SemaphoreRecipe.MaxLimit"/>. Default none. A missing semaphore is created with this
     /// limit and lasts while it is in use. If the semaphore has a different limit, the request is rejected.
     /// </summary>
     public int? Limit { get; init; }
@@ -404,9 +404,8 @@ public abstract record PermitResult
 /// <summary>A lease on permits.</summary>
 /// <param name="Name">The semaphore.</param>
 /// <param name="Permits">The number of permits.</param>
-/// <param name="Members">The assigned pool members; null unless the semaphore is a pool.</param>
 /// <param name="LeaseId">The secret that renews and releases it.</param>
-/// <param name="FencingToken">Increases with every grant of the same pool member. Leases that are granted together share a token.</param>
+/// <param name="FencingToken">The zxid of the grant. Leases that are granted together share a token.</param>
 /// <param name="Owner">The owner from the request.</param>
 /// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
 /// <param name="Waited">
@@ -417,7 +416,6 @@ public abstract record PermitResult
 public sealed record PermitGrant(
     string Name,
     int Permits,
-    IReadOnlyList<string>? Members,
     string LeaseId,
     long FencingToken,
     string Owner,
@@ -431,7 +429,6 @@ public sealed record PermitGrant(
         new(
             grant.Name,
             grant.Permits,
-            grant.PoolMembers,
             grant.LeaseId,
             grant.FencingToken,
             grant.Owner,

@@ -7,7 +7,6 @@ namespace LockService.Recipes.Semaphores;
 /// <param name="Name">The semaphore.</param>
 /// <param name="Limit">The total number of permits.</param>
 /// <param name="Available">The number of free permits.</param>
-/// <param name="Members">The members of a pool; null for any other semaphore.</param>
 /// <param name="Holders">The first 100 holders.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">Number of all waiters.</param>
@@ -15,13 +14,12 @@ public sealed record SemaphoreState(
     string Name,
     int Limit,
     int Available,
-    IReadOnlyList<string>? Members,
     IReadOnlyList<PermitHolder> Holders,
     IReadOnlyList<PermitWaiter> Waiters,
     int QueueLength
 )
 {
-    /// <summary>The zxid of the transaction that set the limit or members; null if the semaphore was created implicitly.</summary>
+    /// <summary>The zxid of the transaction that set the limit; null if the semaphore was created implicitly.</summary>
     public long? Version { get; init; }
 
     internal static SemaphoreState Of(LockState state) =>
@@ -29,12 +27,10 @@ public sealed record SemaphoreState(
             state.Name,
             state.Limit?.Permits ?? 0,
             Math.Max(0, (state.Limit?.Permits ?? 0) - state.Held),
-            state.Limit?.Members,
             [
                 .. state.Holders.Select(holder => new PermitHolder(
                     holder.Owner,
                     holder.Permits,
-                    holder.PoolMembers,
                     holder.FencingToken,
                     holder.AcquiredAt,
                     holder.Remaining ?? TimeSpan.Zero,
@@ -52,7 +48,6 @@ public sealed record SemaphoreState(
 /// <summary>A holder of permits.</summary>
 /// <param name="Owner">The holder's display name.</param>
 /// <param name="Permits">The number of permits.</param>
-/// <param name="Members">The assigned pool members; null unless the semaphore is a pool.</param>
 /// <param name="FencingToken">The holder's token.</param>
 /// <param name="AcquiredAt">The time of the grant.</param>
 /// <param name="Remaining">The approximate remaining TTL.</param>
@@ -60,7 +55,6 @@ public sealed record SemaphoreState(
 public sealed record PermitHolder(
     string Owner,
     int Permits,
-    IReadOnlyList<string>? Members,
     long FencingToken,
     DateTimeOffset AcquiredAt,
     TimeSpan Remaining,
@@ -88,9 +82,6 @@ public sealed record SemaphoreEvent(LockEventType Type, string Name) : Coordinat
     /// <summary>The number of permits held or requested; 0 for <see cref="LockEventType.Resync"/>.</summary>
     public int Permits { get; init; }
 
-    /// <summary>For a pool, the members that the holder has or had.</summary>
-    public IReadOnlyList<string>? Members { get; init; }
-
     /// <summary>The holder's token.</summary>
     public long? FencingToken { get; init; }
 
@@ -105,7 +96,6 @@ public sealed record SemaphoreEvent(LockEventType Type, string Name) : Coordinat
         {
             Owner = next.Owner,
             Permits = next.Permits,
-            Members = next.PoolMembers,
             FencingToken = next.FencingToken,
             Remaining = next.Remaining,
             State = next.State is null ? null : SemaphoreState.Of(next.State),

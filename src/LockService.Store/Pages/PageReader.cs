@@ -184,7 +184,7 @@ internal sealed partial class PageReader(BatchedReads reads, TimeProvider clock,
         [LoggerMessage(
             69,
             LogLevel.Error,
-            "{Count} pages below {Path} are missing. The waiters in them lose their positions; if they held holders or pool members, the resource is unreadable. Unless an operator deleted them, ZooKeeper has lost data: check its servers for digest mismatches"
+            "{Count} pages below {Path} are missing. The waiters in them lose their positions; if they held holders, the resource is unreadable. Unless an operator deleted them, ZooKeeper has lost data: check its servers for digest mismatches"
         )]
         internal static partial void Lost(ILogger logger, int count, string path);
     }

@@ -88,30 +88,6 @@ public sealed class LeaseOwnershipTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Successor_of_the_leaders_principal_wins_over_an_earlier_candidate_with_the_same_name()
-    {
-        string election = $"/v1/elections/{_name}";
-        (Caller ann, Caller bob, _) = await CallersAsync($"use elections/{_name}");
-        string lease = (await ann.PostAsync($"{election}/campaign", """{"candidate":"first"}""")).Expect(200).Text("leaseId");
-        Task<Answer>[] waiting = new Task<Answer>[2];
-        foreach ((int i, Caller caller) in new[] { bob, ann }.Index())
-        {
-            waiting[i] = caller.PostAsync($"{election}/campaign", """{"candidate":"next","waitMs":600000}""");
-            await Eventually.TrueAsync("the candidate is waiting", async () =>
-                (await ann.GetAsync(election)).Expect(200).Json["candidates"]!.AsArray().Count == i + 1
-            );
-        }
-
-        (await ann.PostAsync($"{election}/resign", $$"""{"leaseId":"{{lease}}","successor":"next"}""")).Expect(204);
-
-        await Eventually.TrueAsync("one of the two candidates is elected", () => waiting.Any(campaign => campaign.IsCompleted));
-        Assert.False(waiting[0].IsCompleted);
-        string next = (await waiting[1]).Expect(200).Text("leaseId");
-        (await ann.PostAsync($"{election}/resign", $$"""{"leaseId":"{{next}}"}""")).Expect(204);
-        (await waiting[0]).Expect(200);
-    }
-
-    [Fact]
     public async Task Lease_id_can_be_used_by_another_principal()
     {
         (Caller ann, Caller bob, _) = await CallersAsync($"use locks/{_name}");

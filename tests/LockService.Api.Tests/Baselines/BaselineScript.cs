@@ -200,12 +200,11 @@ internal sealed class BaselineScript(Caller caller)
         await NowAsync("PUT /v1/semaphores/unused", new { limit = 3 });
         Later(200, "POST /v1/semaphores/unused/acquire", new { permits = 3 }, s_newGrant);
 
-        string[] members = ["x", "y", "z"];
-        await NowAsync("PUT /v1/semaphores/pool", new { members });
-        string leaseId = await LeaseAsync("POST /v1/semaphores/pool/acquire", new { permits = 2, ttlMs = HourMs });
-        Later(200, "GET /v1/semaphores/pool");
-        Later(409, "POST /v1/semaphores/pool/acquire", new { permits = 2 });
-        RenewAndEndLater("/v1/semaphores/pool", "release", leaseId);
+        await NowAsync("PUT /v1/semaphores/seats", new { limit = 3 });
+        string leaseId = await LeaseAsync("POST /v1/semaphores/seats/acquire", new { permits = 2, ttlMs = HourMs });
+        Later(200, "GET /v1/semaphores/seats");
+        Later(409, "POST /v1/semaphores/seats/acquire", new { permits = 2 });
+        RenewAndEndLater("/v1/semaphores/seats", "release", leaseId);
 
         leaseId = await LeaseAsync(
             "POST /v1/elections/board/campaign",

@@ -85,7 +85,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
 
         Answer proclaimed = (await PostAsync("proclaim", $$"""{"leaseId":"{{lease}}","value":"new"}""")).Expect(200);
         Answer renewed = (await PostAsync("renew", $$"""{"leaseId":"{{lease}}","ttlMs":60000}""")).Expect(200);
-        (await PostAsync("resign", $$"""{"leaseId":"{{lease}}","successor":"nobody"}""")).Expect(204);
+        (await PostAsync("resign", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
 
         Assert.Equal(("new", "new", 60_000), (proclaimed.Text("value"), renewed.Text("value"), renewed.Number("ttlMs")));
         foreach (string verb in new[] { "proclaim", "renew", "resign" })
@@ -139,7 +139,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [InlineData("campaign", """{"candidate":"a","owner":"b"}""", "owner")]
     [InlineData("proclaim", """{"value":1}""", "leaseId")]
     [InlineData("proclaim", """{"leaseId":"x"}""", "value")]
-    [InlineData("resign", """{"leaseId":"x","successor":".a"}""", "successor")]
+    [InlineData("resign", "{}", "leaseId")]
     public async Task Invalid_request_is_rejected_and_changes_nothing(string verb, string body, string member)
     {
         Answer refused = await PostAsync(verb, body);

@@ -45,7 +45,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
     private static readonly Dictionary<string, string[]> s_alternatives = new()
     {
         ["VerifyRequest"] = ["fencingToken", "leaseId"],
-        ["SetSemaphoreRequest"] = ["limit", "members"],
         ["EnqueueRequest"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["EnqueueOperation"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["ChangeMessageRequest"] = ["delayMs priority?", "priority"],

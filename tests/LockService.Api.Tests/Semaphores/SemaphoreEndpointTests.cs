@@ -47,20 +47,6 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Pool_reports_the_members_of_each_holder()
-    {
-        Answer set = (await PutAsync("""{"members":["gpu-0","gpu-1"]}""")).Expect(200);
-        Assert.Equal(["name", "limit", "available", "members", "holders", "waiters", "queueLength"], set.Json.Select(member => member.Key));
-        Answer granted = (await PostAsync("acquire")).Expect(200);
-
-        Assert.Equal("""["gpu-0"]""", granted.Json["members"]!.ToJsonString());
-        Answer state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
-        Assert.Equal(("""["gpu-0"]""", 1), (state.Json["holders"]![0]!["members"]!.ToJsonString(), state.Number("available")));
-        Answer lease = (await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}")).Expect(200);
-        Assert.Equal("""["gpu-0"]""", lease.Json["members"]!.ToJsonString());
-    }
-
-    [Fact]
     public async Task Failed_acquire_reports_its_cause()
     {
         (await PostAsync("acquire")).ExpectProblem(404, "not-found");
@@ -167,13 +153,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
 
     [Theory]
     [InlineData("{}", "limit")]
-    [InlineData("""{"limit":5,"members":["a"]}""", "limit")]
     [InlineData("""{"limit":0}""", "limit")]
-    [InlineData("""{"members":[]}""", "members")]
-    [InlineData("""{"members":["a","a"]}""", "members[1]")]
-    [InlineData("""{"members":["a",".b"]}""", "members[1]")]
-    [InlineData("""{"members":["a",null]}""", "members[1]")]
-    [InlineData("""{"members":"a"}""", "members")]
     public async Task Invalid_settings_are_rejected_and_change_nothing(string body, string member)
     {
         (await PutAsync(body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);

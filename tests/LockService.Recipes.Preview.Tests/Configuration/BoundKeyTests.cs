@@ -240,7 +240,7 @@ public sealed class BoundKeyTests
         {
             "multi-lock" => instance.MultiLocks.ReleaseAsync(leaseId, null),
             "semaphore" => instance.Semaphores.ReleaseAsync(name, leaseId, null),
-            "election" => instance.Elections.ResignAsync(name, leaseId, null, null),
+            "election" => instance.Elections.ResignAsync(name, leaseId, null),
             "once" => instance.Once.ReleaseAsync(name, leaseId, null),
             "group" => instance.Groups.LeaveAsync(name, leaseId, null),
             _ => instance.Locks.ReleaseAsync(name, leaseId, null),

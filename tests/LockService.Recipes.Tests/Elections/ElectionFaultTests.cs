@@ -8,39 +8,10 @@ using Xunit;
 namespace LockService.Recipes.Tests.Elections;
 
 /// <summary>Election results under races and connection faults.</summary>
-public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+public sealed class ElectionFaultTests
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
-
     [Fact]
-    public async Task Named_successor_is_elected_if_one_of_its_two_campaigns_is_cancelled_during_the_resignation()
-    {
-        await using TestInstance here = await TestInstance.StartAsync(zookeeper);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, here.Chroot);
-        using var leaving = new CancellationTokenSource();
-        Leadership leader = await TestElections.ElectedAsync(here.Elections.CampaignAsync("e", TestElections.Candidate("old"), default));
-        Task<CampaignResult> first = elsewhere.Elections.CampaignAsync("e", TestElections.Candidate("first", wait: s_long), default);
-        await StandAsync(elsewhere, "first");
-        Task<CampaignResult> left = elsewhere.Elections.CampaignAsync("e", TestElections.Candidate("named", wait: s_long), leaving.Token);
-        await StandAsync(elsewhere, "first", "named");
-        Task<CampaignResult> stays = elsewhere.Elections.CampaignAsync("e", TestElections.Candidate("named", wait: s_long), default);
-        await StandAsync(elsewhere, "first", "named", "named");
-        Task struck = here.Proxy.CutBeforeForwarding(RequestKind.Multi);
-        here.Proxy.Refuse();
-        Task<bool> resigning = here.Elections.ResignAsync("e", leader.LeaseId, "named", null);
-        await Eventually.CompletesAsync("the resignation is in flight", struck);
-
-        await leaving.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
-        await StandAsync(elsewhere, "first", "named");
-        here.Proxy.Admit();
-
-        Assert.True(await resigning);
-        Assert.Equal("named", (await TestElections.ElectedAsync(await Task.WhenAny(first, stays))).Candidate);
-    }
-
-    [Fact]
-    public Task Successor_is_notified_of_its_election_even_if_the_reply_to_the_resignation_is_lost() =>
+    public Task Next_candidate_is_notified_of_its_election_even_if_the_reply_to_the_resignation_is_lost() =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -51,7 +22,7 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
             await site.PassAsync(TimeSpan.FromSeconds(1));
             network.DropNextReply(RequestKind.Multi);
             network.Refuse(TimeSpan.FromSeconds(5));
-            Task<bool> resigning = here.ResignAsync("e", leader.LeaseId, null, null);
+            Task<bool> resigning = here.ResignAsync("e", leader.LeaseId, null);
             await Eventually.TrueAsync("the reply is lost", () => !network.IsFaultWaiting);
             await Eventually.TrueAsync("the next one leads", async () =>
                 (await elsewhere.GetAsync("e", default)).Leader?.Candidate == "next"
@@ -118,9 +89,4 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
                 );
             });
         });
-
-    private static Task StandAsync(TestInstance instance, params string[] candidates) =>
-        Eventually.TrueAsync($"{string.Join(", ", candidates)} stand", async () =>
-            (await instance.Elections.GetAsync("e", default)).Candidates.SequenceEqual(candidates)
-        );
 }

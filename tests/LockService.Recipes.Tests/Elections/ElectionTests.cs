@@ -36,7 +36,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         ElectionState state = await two.GetAsync("e", default);
         Assert.Equal(("a", "{\"at\":1}", first.Term), (state.Leader!.Candidate, Text(state.Leader.Value), state.Leader.Term));
         Assert.Empty(state.Candidates);
-        Assert.True(await one.ResignAsync("e", first.LeaseId, null, null));
+        Assert.True(await one.ResignAsync("e", first.LeaseId, null));
         Assert.Null((await two.GetAsync("e", default)).Leader);
         Assert.Equal(
             [(ElectionEventType.Elected, "a"), (ElectionEventType.Resigned, "a")],
@@ -59,96 +59,12 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.Equal(["1", "2", "3", "4"], (await all[1].GetAsync("e", default)).Candidates);
         foreach (Task<CampaignResult> next in standing)
         {
-            Assert.True(await all[0].ResignAsync("e", leader.LeaseId, null, null));
+            Assert.True(await all[0].ResignAsync("e", leader.LeaseId, null));
             Leadership elected = await ElectedAsync(next);
             Assert.True(elected.Term > leader.Term, "terms rise");
             leader = elected;
         }
     }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Named_successor_leads_next_on_any_instance_and_the_others_keep_their_order(bool sameInstance)
-    {
-        ElectionRecipe one = _instances.Start().Elections;
-        ElectionRecipe two = sameInstance ? one : _instances.Start().Elections;
-        Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
-        Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
-        await StandAsync(one, 1);
-        Task<CampaignResult> second = two.CampaignAsync("e", Candidate("second", wait: s_long), default);
-        await StandAsync(one, 2);
-        Task<CampaignResult> named = two.CampaignAsync("e", Candidate("named", wait: s_long), default);
-        await StandAsync(one, 3);
-
-        Assert.True(await one.ResignAsync("e", leader.LeaseId, "named", null));
-
-        Leadership next = await ElectedAsync(named);
-        Assert.True(next.Term > leader.Term, "terms rise");
-        Assert.Equal(["first", "second"], (await one.GetAsync("e", default)).Candidates);
-        Assert.False(first.IsCompleted || second.IsCompleted, "another candidate leads besides the successor");
-        await two.ResignAsync("e", next.LeaseId, "nobody", null);
-        next = await ElectedAsync(first);
-        await one.ResignAsync("e", next.LeaseId, null, null);
-        await ElectedAsync(second);
-    }
-
-    [Fact]
-    public Task First_candidate_leads_if_the_instance_of_the_named_successor_is_unresponsive() =>
-        Scenario.RunAsync(async site =>
-        {
-            VirtualNetwork network = site.NewNetwork();
-            ElectionRecipe one = site.Start().Elections;
-            ElectionRecipe away = site.Start(network: network).Elections;
-            Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
-            Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
-            await StandAsync(one, 1);
-            Task<CampaignResult> named = away.CampaignAsync("e", Candidate("named", wait: s_long), default);
-            await StandAsync(one, 2);
-
-            // The successor's instance stalls just before the handover, as if its host had vanished.
-            network.Stall(TimeSpan.FromSeconds(20));
-            await one.ResignAsync("e", leader.LeaseId, "named", null);
-            TimeSpan resigned = site.Now;
-
-            Assert.Equal("first", (await ElectedAsync(first)).Candidate);
-            site.AssertTook(resigned, TimeSpan.FromSeconds(3));
-            Assert.False(named.IsCompletedSuccessfully);
-        });
-
-    [Fact]
-    public Task First_candidate_leads_at_once_if_the_named_successor_withdraws_during_the_resignation() =>
-        Scenario.RunAsync(async site =>
-        {
-            ElectionRecipe one = site.Start().Elections;
-            ElectionRecipe two = site.Start().Elections;
-            for (TimeSpan after = TimeSpan.Zero; ; after += TimeSpan.FromMilliseconds(0.1))
-            {
-                using var leaving = new CancellationTokenSource();
-                Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
-                Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
-                await StandAsync(one, 1);
-                Task<CampaignResult> named = two.CampaignAsync("e", Candidate("named", wait: s_long), leaving.Token);
-                await StandAsync(one, 2);
-
-                TimeSpan resigned = site.Now;
-                Task<bool> resigning = one.ResignAsync("e", leader.LeaseId, "named", null);
-                await site.PassAsync(after);
-                if (named.IsCompleted)
-                {
-                    // The successor was elected before it could withdraw, so the loop has tried every moment at which a withdrawal can race
-                    // with the resignation.
-                    return;
-                }
-
-                await leaving.CancelAsync();
-
-                leader = await ElectedAsync(first);
-                Assert.InRange(site.Now - resigned, TimeSpan.Zero, TimeSpan.FromMilliseconds(200));
-                Assert.True(await resigning);
-                await one.ResignAsync("e", leader.LeaseId, null, null);
-            }
-        });
 
     [Fact]
     public Task Only_the_leader_can_proclaim_and_proclaiming_does_not_renew_its_lease() =>
@@ -211,7 +127,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await StandAsync(one, 1);
         Assert.False(later.IsCompleted);
 
-        await one.ResignAsync("e", leader.LeaseId, null, null);
+        await one.ResignAsync("e", leader.LeaseId, null);
 
         Assert.Equal((await ElectedAsync(next)).Term, (await Eventually.CompletesAsync("the next leader is reported", later)).Leader!.Term);
     }
@@ -274,9 +190,9 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
 
         Assert.Equal((leader.LeaseId, leader.Term, "2"), (again.LeaseId, again.Term, Text(again.Value)));
         Assert.Equal((leader.LeaseId, "2"), (proclaimed!.LeaseId, Text(proclaimed.Value)));
-        Assert.True(await one.ResignAsync("e", leader.LeaseId, null, Key("r")));
-        Assert.True(await two.ResignAsync("e", leader.LeaseId, null, Key("r")));
-        Assert.False(await two.ResignAsync("e", leader.LeaseId, null, Key("other")));
+        Assert.True(await one.ResignAsync("e", leader.LeaseId, Key("r")));
+        Assert.True(await two.ResignAsync("e", leader.LeaseId, Key("r")));
+        Assert.False(await two.ResignAsync("e", leader.LeaseId, Key("other")));
         Assert.IsType<CampaignResult.Ended>(await two.CampaignAsync("e", Candidate("a", "1") with { Key = Key("c") }, default));
         Assert.Null((await one.GetAsync("e", default)).Leader);
     }
@@ -289,7 +205,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("e", new AcquireOptions { Owner = "me" }, default));
 
         Assert.Null(await instance.Locks.RenewAsync("e", leader.LeaseId, null, default));
-        Assert.False(await instance.Elections.ResignAsync("e", held.LeaseId, null, null));
+        Assert.False(await instance.Elections.ResignAsync("e", held.LeaseId, null));
         Assert.Equal("election", (await instance.Locks.GetLeaseAsync(leader.LeaseId, default))!.Kind);
         Assert.Equal(["e"], (await instance.Elections.ListAsync("", "", 10, default)).Items.Select(election => election.Name));
     }

@@ -20,8 +20,7 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
         Proclamation,
         KeyedProclamation,
         Resignation,
-        ResignationInFavour,
-        KeyedResignationInFavour,
+        KeyedResignation,
     }
 
     [Theory]
@@ -29,15 +28,14 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
     [InlineData(Change.Proclamation)]
     [InlineData(Change.KeyedProclamation)]
     [InlineData(Change.Resignation)]
-    [InlineData(Change.ResignationInFavour)]
-    [InlineData(Change.KeyedResignationInFavour)]
+    [InlineData(Change.KeyedResignation)]
     public Task Write_is_applied_exactly_once_despite_a_lost_request_reply_or_session(Change change) =>
         underLosses(
             async (loss, sequenceZnodeVersions) =>
             {
                 await using TestInstance instance = await TestInstance.StartAsync(zookeeper, sequenceZnodeVersions: sequenceZnodeVersions);
                 await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-                KeyedRequest? key = change is Change.KeyedProclamation or Change.KeyedResignationInFavour ? TestKeys.Request("k") : null;
+                KeyedRequest? key = change is Change.KeyedProclamation or Change.KeyedResignation ? TestKeys.Request("k") : null;
                 await instance.Counters.IncrementAsync(
                     "other",
                     new IncrementOptions { Key = TestKeys.Request("k", scope: "shard") },
@@ -51,7 +49,7 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
                 Task<CampaignResult>[] standing = [];
                 if (change >= Change.Resignation)
                 {
-                    foreach (string name in (string[])["first", "named"])
+                    foreach (string name in (string[])["first", "second"])
                     {
                         standing =
                         [
@@ -80,12 +78,11 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
                         Assert.Equal((leader!.Term, "2"), (state.Leader!.Term, Encoding.UTF8.GetString(state.Leader.Value.Span)));
                         break;
                     default:
-                        int next = change == Change.Resignation ? 0 : 1;
-                        Leadership elected = await TestElections.ElectedAsync(standing[next]);
+                        Leadership elected = await TestElections.ElectedAsync(standing[0]);
                         Assert.True(elected.Term > leader!.Term, "terms rise");
-                        Assert.False(standing[1 - next].IsCompleted, "both lead");
-                        Assert.True(await elsewhere.Elections.ResignAsync("e", elected.LeaseId, null, null));
-                        await TestElections.ElectedAsync(standing[1 - next]);
+                        Assert.False(standing[1].IsCompleted, "both lead");
+                        Assert.True(await elsewhere.Elections.ResignAsync("e", elected.LeaseId, null));
+                        await TestElections.ElectedAsync(standing[1]);
                         break;
                 }
             }
@@ -101,7 +98,7 @@ public abstract class EveryElectionWriteTests(ZooKeeperFixture zookeeper, LossRu
                 is null
                 ? "refused"
                 : "done",
-            _ => await elections.ResignAsync("e", leaseId!, change == Change.Resignation ? null : "named", key) ? "done" : "refused",
+            _ => await elections.ResignAsync("e", leaseId!, key) ? "done" : "refused",
         };
 
     public sealed class Sampled(ZooKeeperFixture zookeeper, ITestOutputHelper output)

@@ -52,20 +52,6 @@ public sealed class LeaseDocumentTests
     }
 
     [Fact]
-    public void Named_successor_goes_first_and_the_others_keep_their_order()
-    {
-        LeaseDocument document = Held("old", "first", "named", "last")
-            .End(new LeaseEnd("old"))
-            .NameSuccessor(waiter => waiter.Lease.Owner == "named")
-            .Advance();
-
-        Assert.Empty(document.Holders);
-        Assert.True(document.IsReadyFor("named"));
-        Assert.Equal(["first", "named", "last"], document.Waiters.Select(waiter => waiter.Node));
-        Assert.Equal(["first", "last"], document.Take("named").Advance().Waiters.Select(waiter => waiter.Node));
-    }
-
-    [Fact]
     public void Lock_delay_blocks_grants_until_it_ends()
     {
         var delay = new Holder("delay-1", "old", LockMode.Exclusive) { IsDelay = true };
@@ -88,16 +74,6 @@ public sealed class LeaseDocumentTests
     }
 
     [Fact]
-    public void Each_pool_member_is_assigned_to_one_holder()
-    {
-        LeaseDocument document = LeaseDocument.Empty.SetLimit(new PermitLimit(3, ["a", "b", "c"], IsSet: true));
-        document = document.Enter(Newcomer("x", 2)).Enter(Newcomer("y", 1)).Enter(Newcomer("z", 1)).Advance();
-
-        Assert.Equal(["a,b", "c"], document.Holders.Select(holder => string.Join(',', holder.Members!)));
-        Assert.Equal(["c", "a"], document.End(new LeaseEnd("x")).Advance().Holders.Select(holder => string.Join(',', holder.Members!)));
-    }
-
-    [Fact]
     public void Default_options_are_omitted_from_the_stored_queue()
     {
         string written = System.Text.Encoding.UTF8.GetString(Held("old", "next").ToBytes());
@@ -117,7 +93,7 @@ public sealed class LeaseDocumentTests
         {
             Value = "{\"a\":1}",
             Placeholder = "idle-1",
-            Limit = new PermitLimit(2, ["a", "b"], IsSet: true, 7),
+            Limit = new PermitLimit(2, IsSet: true, 7),
         };
 
         Assert.Equal(document.ToBytes(), LeaseDocument.Parse(document.ToBytes())!.ToBytes());
@@ -127,7 +103,7 @@ public sealed class LeaseDocumentTests
     private static void CheckEveryOrder(int a, int b, int c, Dictionary<string, int>? explored)
     {
         Waiter[] callers = [.. ((int[])[a, b, c]).Select((wish, i) => Newcomer($"{i}", wish))];
-        LeaseDocument start = a > 0 ? new LeaseDocument { Limit = new PermitLimit(2, Members: null, IsSet: true) } : LeaseDocument.Empty;
+        LeaseDocument start = a > 0 ? new LeaseDocument { Limit = new PermitLimit(2, IsSet: true) } : LeaseDocument.Empty;
 
         // The number of interleavings of 3 clients with 4 steps each.
         Assert.Equal(34_650, Explore(start, new Step[Callers], [], callers, explored));
@@ -199,7 +175,7 @@ public sealed class LeaseDocumentTests
         }
 
         // No waiter is left waiting if it could be granted.
-        if (after.InGrantOrder.FirstOrDefault(waiter => !waiter.IsPaused) is { } first)
+        if (after.Waiters.FirstOrDefault(waiter => !waiter.IsPaused) is { } first)
         {
             bool fits = after.Limit is { } limit
                 ? after.Held + first.Lease.Permits <= limit.Permits

@@ -31,15 +31,14 @@ public sealed class LongQueueTests
     public Task Ten_thousand_waiters_are_granted_in_order() => HandOverLockAsync(LeaseDocument.MaxWaiters, LeaseDocument.MaxWaiters);
 
     [Theory]
-    [InlineData(20, 280, false)]
-    [InlineData(500, 1, true)]
-    public Task Handover_of_a_permit_writes_less_than_20_kB(int permits, int waiters, bool isPool) =>
+    [InlineData(20, 280)]
+    [InlineData(500, 1)]
+    public Task Handover_of_a_permit_writes_less_than_20_kB(int permits, int waiters) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             SemaphoreRecipe semaphores = site.Start(network: network).Semaphores;
-            string[]? members = isPool ? [.. Enumerable.Range(0, permits).Select(i => $"{i:D40}")] : null;
-            await semaphores.SetAsync("s", new SemaphoreSettings(permits, members), new StateCondition(), key: null, default);
+            await semaphores.SetAsync("s", permits, new StateCondition(), key: null, default);
             List<Task<PermitResult>> requests =
             [
                 .. Enumerable.Range(0, permits + waiters).Select(i => semaphores.AcquireAsync("s", Permit(i), default)),
@@ -58,7 +57,6 @@ public sealed class LongQueueTests
 
             Assert.InRange((network.BytesSent - sent) / Handovers, 0, 20_000);
             LeaseDocument stored = await site.Observer.QueueAsync("s", "semaphores");
-            Assert.Equal(members, stored.Limit!.Members);
             Assert.Equal(permits, stored.Held);
         });
 
@@ -146,7 +144,7 @@ public sealed class LongQueueTests
         Scenario.RunAsync(async site =>
         {
             SemaphoreRecipe waiting = site.Start(options => options with { PageEntries = 2 }).Semaphores;
-            await waiting.SetAsync("s", new SemaphoreSettings(1), new StateCondition(), key: null, default);
+            await waiting.SetAsync("s", 1, new StateCondition(), key: null, default);
             await waiting.AcquireAsync("s", Permit(0), default);
             Task<PermitResult[]> results = Task.WhenAll(
                 Enumerable.Range(1, 300).Select(i => waiting.AcquireAsync("s", Permit(i), default))

@@ -114,7 +114,7 @@ public sealed class SingleTransactionTests
     private static async Task<SemaphoreRecipe> SemaphoreWithHoldersAsync(VirtualSite site, int holders)
     {
         SemaphoreRecipe semaphores = site.Start().Semaphores;
-        await semaphores.SetAsync("s", new SemaphoreSettings(holders), StateCondition.None, null, default);
+        await semaphores.SetAsync("s", holders, StateCondition.None, null, default);
         for (int i = 0; i < holders; i++)
         {
             await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));

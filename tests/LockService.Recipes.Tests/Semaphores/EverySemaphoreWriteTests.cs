@@ -29,13 +29,11 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
         /// <summary>An acquire on a semaphore that has other holders.</summary>
         AcquireBeside,
         KeyedAcquireBeside,
-        AcquireMembers,
         Renewal,
         Release,
 
         /// <summary>A release with waiters on the same instance.</summary>
         HandOver,
-        HandOverOfMembers,
         Setting,
         KeyedSetting,
         Removal,
@@ -84,7 +82,6 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
     /// <summary>Both instances request two of the three permits, or both release the same lease.</summary>
     [Theory]
     [InlineData(Change.Acquire)]
-    [InlineData(Change.AcquireMembers)]
     [InlineData(Change.Release)]
     public Task Only_one_of_two_competing_instances_succeeds_despite_a_loss(Change change) =>
         underLosses(
@@ -120,15 +117,14 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
             return new Scene(null, []);
         }
 
-        SemaphoreSettings settings = change is Change.AcquireMembers or Change.HandOverOfMembers ? new(3, ["a", "b", "c"]) : new(3);
-        await semaphores.SetAsync("s", settings, StateCondition.None, null, default);
+        await semaphores.SetAsync("s", 3, StateCondition.None, null, default);
         await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("before", SemaphoreTests.Permits(limit: 1), default));
-        if (change is Change.Acquire or Change.AcquireMembers or Change.Setting or Change.KeyedSetting or Change.Removal)
+        if (change is Change.Acquire or Change.Setting or Change.KeyedSetting or Change.Removal)
         {
             return new Scene(null, []);
         }
 
-        bool isHandOver = change is Change.HandOver or Change.HandOverOfMembers;
+        bool isHandOver = change is Change.HandOver;
         PermitGrant held = await SemaphoreTests.GrantedAsync(
             semaphores.AcquireAsync("s", SemaphoreTests.Permits(isHandOver ? 3 : 1), default)
         );
@@ -153,10 +149,10 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
         {
             case Change.Renewal:
                 return await semaphores.RenewAsync("s", leaseId!, null, key, default) is null ? "lost" : Done;
-            case Change.Release or Change.HandOver or Change.HandOverOfMembers:
+            case Change.Release or Change.HandOver:
                 return await semaphores.ReleaseAsync("s", leaseId!, key) ? Done : "lost";
             case Change.Setting or Change.KeyedSetting:
-                return await semaphores.SetAsync("s", new SemaphoreSettings(7), StateCondition.None, key, default) is null
+                return await semaphores.SetAsync("s", 7, StateCondition.None, key, default) is null
                     ? "refused"
                     : Done;
             case Change.Removal or Change.KeyedForcedRemoval:
@@ -188,7 +184,7 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
         int holders = change switch
         {
             Change.AcquireBeside or Change.KeyedAcquireBeside => isDone ? 2 : 1,
-            Change.HandOver or Change.HandOverOfMembers => served,
+            Change.HandOver => served,
             Change.Release or Change.Setting or Change.KeyedSetting or Change.Removal or Change.KeyedForcedRemoval => 0,
             _ => 1,
         };
@@ -196,10 +192,6 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
         Assert.Equal(change is Change.Removal or Change.KeyedForcedRemoval, state is null);
         Assert.Equal(change is Change.Setting or Change.KeyedSetting ? 7 : 3, state?.Limit ?? 3);
         Assert.Equal(state?.Limit ?? 0, (state?.Available ?? 0) + holders);
-        if (change is Change.AcquireMembers or Change.HandOverOfMembers)
-        {
-            Assert.Distinct(state!.Holders.SelectMany(holder => holder.Members!));
-        }
     }
 
     /// <param name="Held">The lease that was granted during the setup.</param>

@@ -62,16 +62,16 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Explicitly_set_semaphore_persists_without_holders_and_honours_preconditions()
     {
-        Assert.Null(await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: true), null, default));
-        SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: false), null, default))!;
+        Assert.Null(await _one.SetAsync("s", 2, new StateCondition(Exists: true), null, default));
+        SemaphoreState set = (await _one.SetAsync("s", 2, new StateCondition(Exists: false), null, default))!;
         Assert.Null(
-            await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version!.Value - 1]), null, default)
+            await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version!.Value - 1]), null, default)
         );
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(2, limit: 2), default));
         Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
 
         SemaphoreState changed = (
-            await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version.Value]), null, default)
+            await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version.Value]), null, default)
         )!;
 
         Assert.True(changed.Version > set.Version);
@@ -87,7 +87,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Large_request_is_not_overtaken_and_every_request_that_fits_is_granted()
     {
-        await _one.SetAsync("s", new SemaphoreSettings(4), StateCondition.None, null, default);
+        await _one.SetAsync("s", 4, StateCondition.None, null, default);
         PermitGrant[] held =
         [
             await GrantedAsync(_one.AcquireAsync("s", Permits(2), default)),
@@ -125,7 +125,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Every_release_wakes_one_waiter(bool elsewhere)
     {
         const int permits = 12;
-        await _one.SetAsync("s", new SemaphoreSettings(permits), StateCondition.None, null, default);
+        await _one.SetAsync("s", permits, StateCondition.None, null, default);
         PermitGrant[] held = await Task.WhenAll(
             Enumerable.Range(0, permits).Select(i => GrantedAsync((i % 2 == 0 ? _one : _two).AcquireAsync("s", Permits(), default)))
         );
@@ -146,7 +146,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Holders_never_exceed_the_highest_limit_so_far_and_all_waiters_are_served_while_the_limit_changes()
     {
         const int clients = 50;
-        await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, null, default);
+        await _one.SetAsync("s", 2, StateCondition.None, null, default);
         var gate = new Lock();
         int held = 0;
         int mostAllowed = 2;
@@ -183,7 +183,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
                 mostAllowed = Math.Max(mostAllowed, limit);
             }
 
-            SemaphoreState state = (await _two.SetAsync("s", new SemaphoreSettings(limit), StateCondition.None, null, default))!;
+            SemaphoreState state = (await _two.SetAsync("s", limit, StateCondition.None, null, default))!;
             Assert.Equal(limit, state.Limit);
         }
 
@@ -194,14 +194,14 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Lowered_limit_blocks_grants_until_enough_permits_are_released()
     {
-        await _one.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
+        await _one.SetAsync("s", 3, StateCondition.None, null, default);
         PermitGrant[] held = await Task.WhenAll(
             Enumerable.Range(0, 3).Select(_ => GrantedAsync(_one.AcquireAsync("s", Permits(), default)))
         );
         Task<PermitResult> waiting = _two.AcquireAsync("s", Permits(wait: s_long), default);
         await QueueIsAsync(1);
 
-        SemaphoreState lowered = (await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default))!;
+        SemaphoreState lowered = (await _one.SetAsync("s", 1, StateCondition.None, null, default))!;
         Assert.Equal((1, 0, 3), (lowered.Limit, lowered.Available, lowered.Holders.Count));
         foreach (PermitGrant one in held[..2])
         {
@@ -218,7 +218,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task New_limit_grants_the_waiters_that_fit_and_rejects_oversized_ones()
     {
-        await _one.SetAsync("s", new SemaphoreSettings(5), StateCondition.None, null, default);
+        await _one.SetAsync("s", 5, StateCondition.None, null, default);
         PermitGrant held = await GrantedAsync(_one.AcquireAsync("s", Permits(5), default));
         Task<PermitResult>[] small =
         [
@@ -233,7 +233,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         ];
         await QueueIsAsync(4);
 
-        await _two.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
+        await _two.SetAsync("s", 3, StateCondition.None, null, default);
         foreach (Task<PermitResult> refused in large)
         {
             Assert.Equal(
@@ -243,7 +243,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         }
 
         Assert.False(small.Any(request => request.IsCompleted), "all permits are out");
-        await _two.SetAsync("s", new SemaphoreSettings(8), StateCondition.None, null, default);
+        await _two.SetAsync("s", 8, StateCondition.None, null, default);
         await Task.WhenAll(small.Select(GrantedAsync));
         Assert.Equal((0, 0), await StateAsync());
         Assert.True(await _two.ReleaseAsync("s", held.LeaseId, null));
@@ -253,7 +253,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Semaphore_in_use_is_removed_only_by_force_which_ends_its_leases_and_waits()
     {
         Assert.Equal(RemoveResult.NotFound, await _one.RemoveAsync("s", null, StateCondition.None, null));
-        await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
+        await _one.SetAsync("s", 1, StateCondition.None, null, default);
         PermitGrant held = await GrantedAsync(_one.AcquireAsync("s", Permits(), default));
         Task<PermitResult>[] waiting =
         [
@@ -289,12 +289,12 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Unused_semaphore_can_be_removed_and_recreated()
     {
-        SemaphoreState first = (await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default))!;
+        SemaphoreState first = (await _one.SetAsync("s", 1, StateCondition.None, null, default))!;
 
         Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", null, StateCondition.None, null));
         Assert.Null(await _one.GetAsync("s", default));
         Assert.Empty((await _one.ListAsync("", "", 10, default)).Items);
-        SemaphoreState second = (await _one.SetAsync("s", new SemaphoreSettings(1), new StateCondition(Exists: false), null, default))!;
+        SemaphoreState second = (await _one.SetAsync("s", 1, new StateCondition(Exists: false), null, default))!;
 
         Assert.True(second.Version > first.Version);
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(), default));
@@ -306,9 +306,9 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Retries_with_the_same_key_are_applied_once_and_return_the_same_result()
     {
         KeyedRequest Key(string verb) => TestKeys.Request("k", scope: verb);
-        SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
-        await _two.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
-        SemaphoreState again = (await _two.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
+        SemaphoreState set = (await _one.SetAsync("s", 2, StateCondition.None, Key("set"), default))!;
+        await _two.SetAsync("s", 3, StateCondition.None, null, default);
+        SemaphoreState again = (await _two.SetAsync("s", 2, StateCondition.None, Key("set"), default))!;
         PermitGrant[] grants =
         [
             .. await Task.WhenAll(

@@ -52,7 +52,7 @@ public sealed class SemaphoreTimeTests
                     StateCondition.None,
                     new KeyedRequest("test", "key", new byte[32])
                 );
-            await semaphores.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
+            await semaphores.SetAsync("s", 1, StateCondition.None, null, default);
             await (
                 isUsed ? SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default)) : Task.CompletedTask
             );
@@ -73,7 +73,7 @@ public sealed class SemaphoreTimeTests
             (SemaphoreRecipe here, SemaphoreRecipe elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
             await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
-                await elsewhere.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default);
+                await elsewhere.SetAsync(name, 1, StateCondition.None, null, default);
                 await SemaphoreTests.GrantedAsync(elsewhere.AcquireAsync(name, SemaphoreTests.Permits(), default));
 
                 Exception? failure = await interrupt(() =>
@@ -85,22 +85,6 @@ public sealed class SemaphoreTimeTests
                     name
                 );
             });
-        });
-
-    [Fact]
-    public Task Permits_held_before_a_semaphore_became_a_pool_still_count() =>
-        Scenario.RunAsync(async site =>
-        {
-            SemaphoreRecipe semaphores = site.Start().Semaphores;
-            PermitGrant held = await SemaphoreTests.GrantedAsync(
-                semaphores.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 2), default)
-            );
-
-            await semaphores.SetAsync("s", new SemaphoreSettings(2) { Members = ["a", "b"] }, StateCondition.None, null, default);
-
-            Assert.IsType<PermitResult.NoPermits>(await semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));
-            await semaphores.ReleaseAsync("s", held.LeaseId, null);
-            await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
         });
 
     /// <summary>Each round lowers the limit 200 µs later, relative to the start of an acquire on another instance.</summary>
@@ -115,12 +99,12 @@ public sealed class SemaphoreTimeTests
             for (int moment = 0; moment < 80; moment++)
             {
                 string name = $"s{moment}";
-                await two.SetAsync(name, new SemaphoreSettings(2), StateCondition.None, null, default);
+                await two.SetAsync(name, 2, StateCondition.None, null, default);
                 await SemaphoreTests.GrantedAsync(two.AcquireAsync(name, SemaphoreTests.Permits(), default));
 
                 Task<PermitResult> acquiring = one.AcquireAsync(name, SemaphoreTests.Permits(), default);
                 await site.PassAsync(TimeSpan.FromMicroseconds(200 * moment));
-                long lowered = (await two.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default))!.Version!.Value;
+                long lowered = (await two.SetAsync(name, 1, StateCondition.None, null, default))!.Version!.Value;
 
                 PermitResult result = await acquiring;
                 Assert.True(
@@ -141,7 +125,7 @@ public sealed class SemaphoreTimeTests
             const int clients = 1_000;
             const int limit = 10;
             SemaphoreRecipe[] all = [site.Start().Semaphores, site.Start().Semaphores];
-            await all[0].SetAsync("s", new SemaphoreSettings(limit), StateCondition.None, null, default);
+            await all[0].SetAsync("s", limit, StateCondition.None, null, default);
             PermitGrant blocking = await SemaphoreTests.GrantedAsync(all[0].AcquireAsync("s", SemaphoreTests.Permits(limit), default));
             var held = new HashSet<int>();
             var order = new List<(int Client, long Token)>();

@@ -44,7 +44,7 @@ public sealed class AccountShareTests
     [InlineData("lock delays")]
     [InlineData("multi-locks")]
     [InlineData("waiters")]
-    [InlineData("pools")]
+    [InlineData("semaphores")]
     [InlineData("election values")]
     [InlineData("group members")]
     [InlineData("group member updates")]
@@ -329,17 +329,9 @@ public sealed class AccountShareTests
                 await AsAsync(null, () => instance.Locks.AcquireAsync($"busy{i / 10}", s_lock, default));
                 await StartWaitingAsync(site, instance.Locks.AcquireAsync($"busy{i / 10}", s_largeLock with { Wait = wait }, default));
                 break;
-            case "pools":
-                // When the permit expires, a background write replaces the pool's znode. The pool must still be charged to the account
-                // afterwards.
-                string[] members = [.. Enumerable.Range(0, 50).Select(member => $"{member}{new string('x', 100)}")];
-                await instance.Semaphores.SetAsync(
-                    name,
-                    new SemaphoreSettings(members.Length, members),
-                    StateCondition.None,
-                    null,
-                    default
-                );
+            case "semaphores":
+                // When the permit expires, a background write replaces the semaphore's znode, which must still be charged to the account.
+                await instance.Semaphores.SetAsync(name, 1, StateCondition.None, null, default);
                 await instance.Semaphores.AcquireAsync(name, new PermitOptions { Owner = "me", Ttl = TimeSpan.FromSeconds(1) }, default);
                 await site.PassAsync(TimeSpan.FromSeconds(2));
                 break;

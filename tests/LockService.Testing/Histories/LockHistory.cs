@@ -110,9 +110,6 @@ public sealed record LockOperation
     /// <summary>The number of semaphore permits, or 0 for a lock.</summary>
     public int Permits { get; init; }
 
-    /// <summary>The pool members that were granted, if the semaphore is a pool.</summary>
-    public IReadOnlyList<string> Members { get; init; } = [];
-
     /// <summary>When the last attempt was sent. The client counts its lease from this time.</summary>
     public TimeSpan Sent => Repeated ?? Invoked;
 
@@ -122,7 +119,7 @@ public sealed record LockOperation
     /// <inheritdoc/>
     public override string ToString() =>
         $"{(Shared ? "shared " : "")}{Call} of {Lock} by '{Owner}' through {Instance} from {Invoked.TotalMilliseconds:F1} to {Completed.TotalMilliseconds:F1} ms: {Outcome} {Status}, "
-        + $"{(Permits == 0 ? "" : $"{Permits} permits {string.Join('+', Members)}, ")}token {Token}, ttl {Ttl.TotalMilliseconds} ms, waited {Waited.TotalMilliseconds} of {Wait.TotalMilliseconds} ms"
+        + $"{(Permits == 0 ? "" : $"{Permits} permits, ")}token {Token}, ttl {Ttl.TotalMilliseconds} ms, waited {Waited.TotalMilliseconds} of {Wait.TotalMilliseconds} ms"
         + (HungUp is { } hungUp ? $", hung up at {hungUp.TotalMilliseconds:F1} ms" : "");
 }
 

@@ -2,7 +2,7 @@ namespace LockService.Testing.Histories;
 
 /// <summary>
 /// Checks semaphores from the clients' point of view. At each grant, the permits of all clients that certainly still hold theirs must not
-/// exceed the limit, and no pool member may be held twice.
+/// exceed the limit.
 /// </summary>
 public static class PermitChecker
 {
@@ -41,19 +41,9 @@ public static class PermitChecker
 
     private static IEnumerable<string> Faults(LockOperation grant, LockOperation[] others, IReadOnlyList<PermitChange> allowed)
     {
-        foreach (LockOperation other in others.Where(other => other.Members.Intersect(grant.Members).Any()))
-        {
-            yield return $"{string.Join(", ", other.Members.Intersect(grant.Members))} was given to {grant} and to {other}.";
-        }
-
-        if (!allowed.Any(change => IsWithin(grant, others, change)))
+        if (!allowed.Any(change => others.Sum(other => other.Permits) + grant.Permits <= change.Limit))
         {
             yield return $"{others.Sum(other => other.Permits)} permits were held in addition to {grant}, but the limit was {string.Join(" or ", allowed.Select(change => change.Limit))}.";
         }
     }
-
-    private static bool IsWithin(LockOperation grant, LockOperation[] others, PermitChange change) =>
-        change.Members is { } members
-            ? grant.Members.Count == grant.Permits && grant.Members.All(members.Contains)
-            : grant.Members.Count == 0 && others.Sum(other => other.Permits) + grant.Permits <= change.Limit;
 }

@@ -1,12 +1,11 @@
 namespace LockService.Testing.Histories;
 
-/// <summary>A change to a semaphore's limit or pool members. Times are those of <see cref="LockHistory.Now"/>.</summary>
+/// <summary>A change to a semaphore's limit. Times are those of <see cref="LockHistory.Now"/>.</summary>
 /// <param name="Semaphore">The semaphore's name.</param>
 /// <param name="Invoked">When the request was sent.</param>
 /// <param name="Limit">The new number of permits.</param>
-/// <param name="Members">The new pool members, or null if the semaphore is not a pool.</param>
 /// <param name="Version">The zxid of the change, or null if its outcome is unknown.</param>
-public sealed record PermitChange(string Semaphore, TimeSpan Invoked, int Limit, IReadOnlyList<string>? Members, long? Version);
+public sealed record PermitChange(string Semaphore, TimeSpan Invoked, int Limit, long? Version);
 
 /// <summary>Looks up which semaphore limits may have applied to a grant.</summary>
 internal sealed class PermitLimits(IEnumerable<PermitChange> changes)

@@ -1,8 +1,8 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Checks semaphores against ZooKeeper's transaction log. No grant may exceed the limit, no grant may overtake an earlier waiter (not even
-/// a small request a large one), and no pool member may be held twice.
+/// Checks semaphores against ZooKeeper's transaction log. No grant may exceed the limit, and no grant may overtake an earlier waiter (not even
+/// a small request a large one).
 /// </summary>
 public static class PermitLogChecker
 {
@@ -36,7 +36,7 @@ public static class PermitLogChecker
             holders += granted;
             grants.Add((step.Name, step.Zxid));
             IReadOnlyList<PermitChange> allowed = limits.At(step.Name, step.Zxid);
-            if (!allowed.Any(change => Held(step.After.Holders, change) <= change.Limit))
+            if (!allowed.Any(change => step.After.Holders.Sum(holder => holder.Permits) <= change.Limit))
             {
                 violations.Add(
                     step.Tell(
@@ -44,13 +44,6 @@ public static class PermitLogChecker
                     )
                 );
             }
-
-            violations.AddRange(
-                step.After.Holders.SelectMany(holder => holder.Members ?? [])
-                    .GroupBy(member => member)
-                    .Where(same => same.Count() > 1)
-                    .Select(same => step.Tell($"{same.Key} has several holders"))
-            );
         }
 
         violations.AddRange(
@@ -60,12 +53,4 @@ public static class PermitLogChecker
         );
         return new CheckReport("permit log", violations, new Dictionary<string, double> { ["grants"] = holders });
     }
-
-    /// <summary>
-    /// Counts the permits held against the limit. For a pool, a held member that has been removed from the pool does not count.
-    /// </summary>
-    private static long Held(IEnumerable<LoggedHolder> holders, PermitChange change) =>
-        change.Members is { } members
-            ? holders.SelectMany(holder => holder.Members ?? []).Count(members.Contains)
-            : holders.Sum(holder => holder.Permits);
 }

@@ -149,7 +149,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     /// Returns the waiters that the new holder wrongly overtook: they were ahead of it, and still wait.
     /// </summary>
     /// <remarks>
-    /// Overtaking is allowed if the previous holder named its successor, if the waiter is paused, or if both are shared and the waiter is a
+    /// Overtaking is allowed if the waiter is paused, or if both are shared and the waiter is a
     /// multi-lock request that waits for other locks. A client that retried can have two entries with the same owner; its first position
     /// counts.
     /// </remarks>
@@ -158,9 +158,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
         LoggedWaiter? former = Before.Waiters.FirstOrDefault(waiter =>
             waiter.Lease.Owner == holder.Owner && After.Waiters.All(other => other.Node != waiter.Node)
         );
-        return former is { IsSuccessor: true }
-            ? []
-            : from waiter in Before.Waiters.TakeWhile(candidate => candidate != former)
+        return from waiter in Before.Waiters.TakeWhile(candidate => candidate != former)
             let present = After.Waiters.FirstOrDefault(candidate => candidate.Node == waiter.Node)
             where
                 present is not null
@@ -234,7 +232,6 @@ internal sealed record LoggedPage<T>(long[] Positions, T[] Items);
 /// <param name="Owner">The holder's name.</param>
 /// <param name="Mode">1 for a shared lease.</param>
 /// <param name="Permits">The number of semaphore permits.</param>
-/// <param name="Members">The pool members held.</param>
 /// <param name="Token">The fencing token. The granting transaction stores 0, because the token is its own zxid.</param>
 /// <param name="IsDelay">
 /// Whether the entry is a lock delay, which keeps the lock unavailable after an expiry, and not a real holder.
@@ -244,7 +241,6 @@ internal sealed record LoggedHolder(
     string Owner,
     int Mode,
     int Permits,
-    IReadOnlyList<string>? Members,
     long Token,
     bool IsDelay
 )
@@ -259,7 +255,6 @@ internal sealed record LoggedHolder(
 /// <param name="Lease">The requested lease.</param>
 /// <param name="MustClaim">Whether the waiter is a multi-lock request.</param>
 /// <param name="IsOffered">Whether the waiter is first in this queue but still waits for other resources.</param>
-/// <param name="IsSuccessor">Whether a departing holder named this waiter as its successor.</param>
 /// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
 internal sealed record LoggedWaiter(
     string Node,
@@ -267,7 +262,6 @@ internal sealed record LoggedWaiter(
     LoggedLease Lease,
     bool MustClaim,
     bool IsOffered,
-    bool IsSuccessor,
     bool IsPaused
 );
 

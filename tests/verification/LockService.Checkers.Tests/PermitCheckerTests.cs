@@ -29,21 +29,6 @@ public sealed class PermitCheckerTests
     }
 
     [Fact]
-    public void Pool_member_held_twice_or_not_in_the_pool_is_reported()
-    {
-        PermitChange pool = Set(2, 1) with { Members = ["x", "y"] };
-        Accepted(
-            pool,
-            Take("a", 0, 10, 5, members: "x"),
-            Take("b", 0, 10, 6, members: "y"),
-            Release("a", 20, 30),
-            Take("c", 20, 40, 7, members: "x")
-        );
-        Rejected(pool, Take("a", 0, 10, 5, members: "x"), Take("b", 0, 10, 6, members: "x"));
-        Rejected(pool, Take("a", 0, 10, 5, members: "z"));
-    }
-
-    [Fact]
     public void Log_checker_reports_exceeded_limit_and_overtaking()
     {
         Assert.Empty(Log("a1", "a1 | b2 c1", "a1 b2 | c1"));
@@ -52,23 +37,14 @@ public sealed class PermitCheckerTests
         Assert.Empty(Log("a2", "a2 | b2 c1", "a2 | c1", "a2 c1"));
     }
 
-    [Fact]
-    public void Log_checker_reports_a_pool_member_held_twice()
-    {
-        PermitChange pool = Set(2, 1) with { Members = ["x", "y"] };
-        Assert.Empty(Log([pool], "a1x", "a1x b1y"));
-        Assert.NotEmpty(Log([pool], "a1x", "a1x b1x"));
-    }
-
-    private static LockOperation Take(string owner, int invoked, int completed, long token, int permits = 1, params string[] members) =>
+    private static LockOperation Take(string owner, int invoked, int completed, long token, int permits = 1) =>
         Grant(owner, invoked, completed, token) with
         {
             Permits = permits,
-            Members = members,
             Shared = true,
         };
 
-    private static PermitChange Set(int limit, long? version) => new("l", default, limit, null, version);
+    private static PermitChange Set(int limit, long? version) => new("l", default, limit, version);
 
     private static void Accepted(params object[] records) => Assert.Empty(Check(records));
 
@@ -78,14 +54,10 @@ public sealed class PermitCheckerTests
         PermitChecker.Check(History([.. records.OfType<LockOperation>()]), records.OfType<PermitChange>()).Violations;
 
     /// <summary>Runs the log checker on a semaphore with three permits.</summary>
-    private static IReadOnlyList<string> Log(params string[] queues) => Log([Set(3, 1)], queues);
-
-    /// <param name="changes">The changes to the limit.</param>
     /// <param name="queues">
-    /// The state after each transaction, as "holders | waiters". Each entry is an owner letter, the number of permits, and optionally a
-    /// pool member.
+    /// The state after each transaction, as "holders | waiters". Each entry is an owner letter and the number of permits.
     /// </param>
-    private static IReadOnlyList<string> Log(PermitChange[] changes, params string[] queues)
+    private static IReadOnlyList<string> Log(params string[] queues)
     {
         var tokens = new Dictionary<char, int>();
         LoggedTransaction[] log =
@@ -102,7 +74,7 @@ public sealed class PermitCheckerTests
                         ',',
                         sides[0]
                             .Select(holder =>
-                                $$"""{"node":"{{holder[0]}}","owner":"{{holder[0]}}","mode":1,"permits":{{holder[1]}},"members":[{{(holder.Length > 2 ? $"\"{holder[2]}\"" : "")}}],"token":{{tokens[holder[0]]}}}"""
+                                $$"""{"node":"{{holder[0]}}","owner":"{{holder[0]}}","mode":1,"permits":{{holder[1]}},"token":{{tokens[holder[0]]}}}"""
                             )
                     );
                     string waiters = string.Join(
@@ -119,6 +91,6 @@ public sealed class PermitCheckerTests
                 }
             ),
         ];
-        return PermitLogChecker.Check(log, Parent, History(), changes).Violations;
+        return PermitLogChecker.Check(log, Parent, History(), [Set(3, 1)]).Violations;
     }
 }

@@ -18,11 +18,6 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     public int Permits { get; init; }
 
     /// <summary>
-    /// The pool members that the lease holds. Null unless the semaphore is a pool, which is a semaphore whose permits have names.
-    /// </summary>
-    public IReadOnlyList<string>? Members { get; init; }
-
-    /// <summary>
     /// The fencing token, which is the zxid of the grant. The granting write cannot know its own zxid and stores 0. A reader replaces the 0
     /// with the mzxid of the queue's znode, and the next write to the queue stores that value.
     /// </summary>
@@ -81,18 +76,16 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     internal int Bytes =>
         (MinHoldMs > 0 || DelayMs > 0 ? 170 : 100)
         + StoredJson.SizeOf(Owner)
-        + StoredJson.SizeOf(Primary)
-        + (Members?.Sum(member => StoredJson.SizeOf(member) + 3) ?? 0);
+        + StoredJson.SizeOf(Primary);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 
     internal static bool IsDelayNode(ReadOnlySpan<char> node) => node.StartsWith(DelayPrefix, StringComparison.Ordinal);
 
-    internal static Holder Of(Waiter waiter, IReadOnlyList<string>? members) =>
+    internal static Holder Of(Waiter waiter) =>
         new(waiter.Node, waiter.Lease.Owner, waiter.Lease.Mode)
         {
             Permits = waiter.Lease.Permits,
-            Members = members,
             TtlMs = waiter.Lease.TtlMs,
             DelayMs = waiter.Lease.DelayMs,
             Primary = waiter.Lease.Primary,
@@ -112,7 +105,6 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             IsDelay = true,
             TtlMs = Math.Max(TtlMs + DelayMs, 1),
             Permits = Permits,
-            Members = Members,
             Account = Account,
         };
         return delay with { Record = delay.ToRecord(instance) };

@@ -38,7 +38,6 @@ internal sealed record Lease(LeaseResource Resource, string Node)
         {
             Locks = record.Locks,
             Permits = record.Permits,
-            PoolMembers = record.PoolMembers,
         };
 
     /// <summary>Generates a random name for a lease's znode. Names are never reused, which protects against the ABA problem.</summary>

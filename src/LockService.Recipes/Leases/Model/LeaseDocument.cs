@@ -108,14 +108,9 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     [JsonIgnore]
     internal bool IsVacant => Holders.Length == 0 && Waiters.Length == 0 && Limit is not { IsSet: true };
 
-    /// <summary>The waiters in the order in which they will be served: a named successor first, and then in arrival order.</summary>
+    /// <summary>The permits in use.</summary>
     [JsonIgnore]
-    internal IReadOnlyList<Waiter> InGrantOrder =>
-        Waiters.Any(waiter => waiter.IsSuccessor) ? [.. Waiters.OrderByDescending(waiter => waiter.IsSuccessor)] : Waiters;
-
-    /// <summary>The permits in use. In a pool, a held member that has since been removed from the pool does not count.</summary>
-    [JsonIgnore]
-    internal int Held => HeldBy(Holders);
+    internal int Held => Holders.Sum(holder => holder.Permits);
 
     /// <summary>Whether the pending write grants a lease although the holders would then exclude each other.</summary>
     [JsonIgnore]
@@ -151,7 +146,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     {
         if (document.Limit is null && wanted is { } first)
         {
-            document = document with { Limit = new PermitLimit(first, Members: null, IsSet: false) };
+            document = document with { Limit = new PermitLimit(first, IsSet: false) };
         }
 
         return document.Limit is { } limit && (wanted ?? limit.Permits) == limit.Permits && permits <= limit.Permits;
@@ -215,7 +210,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         }
 
         Waiter? first = Array.Find(Waiters, static waiter => !waiter.IsPaused);
-        bool firstBlocksAll = !Array.Exists(Waiters, static waiter => waiter.IsOffered || waiter.IsSuccessor);
+        bool firstBlocksAll = !Array.Exists(Waiters, static waiter => waiter.IsOffered);
         if (firstBlocksAll && (first is null || !Fits(first, [.. Holders])))
         {
             return this;
@@ -228,9 +223,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         bool isOpen = true;
         bool isChanged = false;
         List<Waiter> grants = Grants();
-        IReadOnlyList<Waiter> order = InGrantOrder;
-        bool isInOrder = ReferenceEquals(order, Waiters);
-        foreach (Waiter waiter in order)
+        foreach (Waiter waiter in Waiters)
         {
             if (waiter.Key is not null && grants.Exists(waiter.HasSameKeyAs))
             {
@@ -244,9 +237,9 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             bool isNext =
                 isOpen && !waiter.IsPaused && Fits(waiter, holders) && !FillsWrite(grants) && UnsavedPauses?.Contains(waiter.Node) != true;
             isOpen &= isNext || waiter.IsPaused;
-            if (isNext && !waiter.MustClaim && !waiter.IsSuccessor)
+            if (isNext && !waiter.MustClaim)
             {
-                holders.Add(Holder.Of(waiter, Allot(waiter.Lease.Permits, holders)));
+                holders.Add(Holder.Of(waiter));
                 grants.Add(waiter);
                 isChanged = true;
                 continue;
@@ -257,7 +250,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             {
                 // This waiter is next, but must take the lease through its own instance. Until then it must block later waiters, so count
                 // it as a holder for the rest of this loop.
-                holders.Add(Holder.Of(waiter, members: null));
+                holders.Add(Holder.Of(waiter));
                 offers.Add(waiter);
             }
 
@@ -268,13 +261,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         if (offers.Count > 0)
         {
             holders.RemoveAll(holder => offers.Exists(waiter => waiter.Node == holder.Node));
-        }
-
-        if (!isInOrder)
-        {
-            // Store the remaining waiters in arrival order again.
-            var byNode = waiters.ToDictionary(waiter => waiter.Node);
-            waiters = [.. Waiters.Select(waiter => byNode.GetValueOrDefault(waiter.Node)).OfType<Waiter>()];
         }
 
         Invariant.Check(
@@ -317,7 +303,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             return this;
         }
 
-        LeaseDocument granted = Leave(node) with { Holders = [.. Holders, Holder.Of(waiter, members: null)] };
+        LeaseDocument granted = Leave(node) with { Holders = [.. Holders, Holder.Of(waiter)] };
         return granted.Drop(waiter.HasSameKeyAs);
     }
 
@@ -361,25 +347,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             EndedLeases = [.. EndedLeases, end],
             Value = null,
         };
-    }
-
-    /// <summary>
-    /// Marks a waiting candidate as the successor of a resigning leader, which puts it ahead of all other waiters. The successor is not
-    /// granted the lease directly. Its own instance must take the lease, so that a candidate whose host has vanished does not become
-    /// leader.
-    /// </summary>
-    /// <param name="preferences">Selects the successor. The first predicate that matches an active waiter wins.</param>
-    internal LeaseDocument NameSuccessor(params ReadOnlySpan<Func<Waiter, bool>> preferences)
-    {
-        foreach (Func<Waiter, bool> isWanted in preferences)
-        {
-            if (Waiters.FirstOrDefault(waiter => !waiter.IsPaused && isWanted(waiter)) is { } named)
-            {
-                return Update(named.Node, waiter => waiter with { IsSuccessor = true });
-            }
-        }
-
-        return this;
     }
 
     /// <summary>
@@ -491,20 +458,11 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
         return waiter switch
         {
-            { Lease.Permits: > 0 } => HeldBy(holders) + waiter.Lease.Permits <= (Limit?.Permits ?? 0),
+            { Lease.Permits: > 0 } => holders.Sum(holder => holder.Permits) + waiter.Lease.Permits <= (Limit?.Permits ?? 0),
             { Lease.Mode: LockMode.Shared } => holders.TrueForAll(holder => holder.Mode == LockMode.Shared),
             _ => holders.Count == 0,
         };
     }
-
-    private int HeldBy(IReadOnlyCollection<Holder> holders) =>
-        Limit?.Members is { } members
-            ? holders.Sum(holder => holder.Members?.Count(members.Contains) ?? holder.Permits)
-            : holders.Sum(holder => holder.Permits);
-
-    /// <summary>Picks free pool members for a new lease; null unless the semaphore is a pool.</summary>
-    private string[]? Allot(int permits, List<Holder> holders) =>
-        Limit?.Members is { } members ? [.. members.Except(holders.SelectMany(holder => holder.Members ?? [])).Take(permits)] : null;
 
     /// <summary>Removes waiters, and records them in <see cref="Dropped"/> so that they are notified.</summary>
     internal LeaseDocument Drop(Func<Waiter, bool> isDropped) =>
@@ -532,20 +490,16 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
 
 /// <summary>The limit of a semaphore.</summary>
 /// <param name="Permits">The number of permits.</param>
-/// <param name="Members">
-/// The names of the permits if the semaphore is a pool, which hands out named members; null for a plain semaphore.
-/// </param>
 /// <param name="IsSet">
 /// True if the limit was set explicitly and persists. False if it came from an acquire request and lasts only while the semaphore is in
 /// use.
 /// </param>
 /// <param name="SetBy">The zxid of the write that set the limit. That write itself stores 0, like <see cref="Holder.Token"/>.</param>
-internal sealed record PermitLimit(int Permits, IReadOnlyList<string>? Members, bool IsSet, long SetBy = 0) : StoredRecord
+internal sealed record PermitLimit(int Permits, bool IsSet, long SetBy = 0) : StoredRecord
 {
     /// <summary>The account that set the limit, or null.</summary>
     public string? Account { get; init; }
 
     /// <summary>The approximate size in the znode.</summary>
-    [JsonIgnore]
-    internal int Bytes => 64 + (Members?.Sum(member => StoredJson.SizeOf(member) + 3) ?? 0);
+    internal const int Bytes = 64;
 }

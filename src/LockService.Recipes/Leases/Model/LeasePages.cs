@@ -5,7 +5,7 @@ using LockService.Store.Pages;
 namespace LockService.Recipes.Leases.Model;
 
 /// <summary>How the lists of a <see cref="LeaseDocument"/> are stored in pages (see <see cref="PageIndex"/>).</summary>
-internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>? Waiters, PageIndex<string>? Members) : StoredRecord
+internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>? Waiters) : StoredRecord
 {
     /// <summary>
     /// The typical size of a waiter's idempotency key and of the other fields that <see cref="Waiter.Bytes"/> leaves out.
@@ -27,9 +27,7 @@ internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>?
         MayLoseEntries = true,
     };
 
-    private static readonly PagedList<string> s_members = new(LeaseRecordJson.Default.StoredPageString, StoredJson.SizeOf);
-
-    internal PageIndex[] Indexes => [.. new PageIndex?[] { Holders, Waiters, Members }.OfType<PageIndex>()];
+    internal PageIndex[] Indexes => [.. new PageIndex?[] { Holders, Waiters }.OfType<PageIndex>()];
 
     /// <inheritdoc cref="PageIndex.HasEmptyPages"/>
     internal bool HasEmptyPages => Array.Exists(Indexes, index => index.HasEmptyPages);
@@ -39,13 +37,12 @@ internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>?
     {
         var pages = new LeasePages(
             s_holders.Arrange(document.Pages?.Holders, document.Holders, pageEntries),
-            s_waiters.Arrange(document.Pages?.Waiters, document.Waiters, pageEntries),
-            s_members.Arrange(document.Pages?.Members, MembersOf(document), pageEntries)
+            s_waiters.Arrange(document.Pages?.Waiters, document.Waiters, pageEntries)
         )
         {
             UnknownFields = document.Pages?.UnknownFields,
         };
-        return pages is (null, null, null) ? document : document with { Pages = pages };
+        return pages is (null, null) ? document : document with { Pages = pages };
     }
 
     /// <summary>Adds the deletion and creation of pages to the write that replaces one document with the other.</summary>
@@ -53,7 +50,6 @@ internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>?
     {
         s_holders.AddChangeTo(write, path, before.Pages?.Holders, after.Pages?.Holders);
         s_waiters.AddChangeTo(write, path, before.Pages?.Waiters, after.Pages?.Waiters);
-        s_members.AddChangeTo(write, path, before.Pages?.Members, after.Pages?.Members);
     }
 
     /// <summary>Returns the document with its whole lists; null if one of them is unreadable.</summary>
@@ -62,32 +58,16 @@ internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>?
         if (
             s_holders.Load(Holders, stored.Holders, pages) is not { } holders
             || s_waiters.Load(Waiters, stored.Waiters, pages) is not { } waiters
-            || s_members.Load(Members, MembersOf(stored), pages) is not { } members
         )
         {
             return null;
         }
 
-        LeasePages loaded = this with { Holders = holders.Index, Waiters = waiters.Index, Members = members.Index };
-        return WithLists(stored with { Pages = loaded }, holders.Items, waiters.Items, members.Items);
+        LeasePages loaded = this with { Holders = holders.Index, Waiters = waiters.Index };
+        return stored with { Pages = loaded, Holders = holders.Items, Waiters = waiters.Items };
     }
 
     /// <summary>Returns the part of the document that its own znode stores.</summary>
     internal LeaseDocument InlinePartOf(LeaseDocument document) =>
-        WithLists(
-            document,
-            Holders?.Inline ?? document.Holders,
-            Waiters?.Inline ?? document.Waiters,
-            Members?.Inline ?? MembersOf(document)
-        );
-
-    private static string[] MembersOf(LeaseDocument document) => document.Limit?.Members?.ToArray() ?? [];
-
-    private static LeaseDocument WithLists(LeaseDocument document, Holder[] holders, Waiter[] waiters, string[] members) =>
-        document with
-        {
-            Holders = holders,
-            Waiters = waiters,
-            Limit = document.Limit is { Members: not null } pool ? pool with { Members = members } : document.Limit,
-        };
+        document with { Holders = Holders?.Inline ?? document.Holders, Waiters = Waiters?.Inline ?? document.Waiters };
 }

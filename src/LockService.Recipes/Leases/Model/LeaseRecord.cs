@@ -68,9 +68,6 @@ internal sealed record LeaseRecord : StoredRecord
     /// <summary>The number of semaphore permits; 0 for other kinds.</summary>
     public int Permits { get; init; }
 
-    /// <summary>The pool members that the lease holds; null unless the semaphore is a pool.</summary>
-    public IReadOnlyList<string>? PoolMembers { get; init; }
-
     /// <summary>The client's metadata, or null.</summary>
     public IReadOnlyDictionary<string, string>? Metadata { get; init; }
 
@@ -142,7 +139,6 @@ internal sealed record SeenLease(Lease Lease, int Version, HeldLease Held);
 [JsonSerializable(typeof(LeaseDocument))]
 [JsonSerializable(typeof(StoredPage<Holder>))]
 [JsonSerializable(typeof(StoredPage<Waiter>))]
-[JsonSerializable(typeof(StoredPage<string>))]
 [JsonSerializable(typeof(SavedLeaseTime[]))]
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(string))]

@@ -37,13 +37,9 @@ internal sealed record Waiter : StoredRecord
     public bool MustClaim { get; init; }
 
     /// <summary>
-    /// Whether the waiter is next in this queue, but must take the lease through its own instance (see <see cref="MustClaim"/> and
-    /// <see cref="IsSuccessor"/>). Until it has done so, it blocks later waiters as a holder would.
+    /// Whether the waiter is next in this queue, but must take the lease through its own instance (see <see cref="MustClaim"/>). Until it has done so, it blocks later waiters as a holder would.
     /// </summary>
     public bool IsOffered { get; init; }
-
-    /// <summary>Whether a resigning leader has named this candidate as its successor.</summary>
-    public bool IsSuccessor { get; init; }
 
     /// <summary>Whether the client is disconnected or unresponsive. A paused waiter is skipped, but keeps its position.</summary>
     public bool IsPaused { get; init; }

@@ -200,8 +200,8 @@ internal sealed class LeaseNodes(
     {
         if (after.Limit is { IsSet: true, SetBy: 0 } limit)
         {
-            int previousBytes = before.Limit is { IsSet: true } previous ? previous.Bytes : 0;
-            write.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), limit.Bytes, previousBytes);
+            int previousBytes = before.Limit is { IsSet: true } ? PermitLimit.Bytes : 0;
+            write.DeclareEmbedded(new QuotaCharge(limit.Account, QuotaClass.Data), PermitLimit.Bytes, previousBytes);
         }
 
         // Charge only a value that the current leader has just changed. A new leader's first value was already charged with its campaign

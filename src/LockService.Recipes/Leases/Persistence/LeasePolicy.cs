@@ -203,7 +203,6 @@ internal sealed class LeasePolicy(
         LeaseRecord lease = grant.Lease with
         {
             Since = now,
-            PoolMembers = holder.Members,
             HeldFrom = grant.Lease.MaxHoldMs > 0 ? sharedNow : 0,
         };
         return holder with

@@ -76,7 +76,7 @@ internal sealed class WaiterRecovery(
         if (!ReferenceEquals(next, document) || document.Holders.Length == 0 || document.HasUnsavedRemovals)
         {
             // A waiter that should take the lease itself may not have done so. Clear IsOffered, so that Advance decides again who is
-            // next. Clear IsSuccessor, so that a named successor that does not respond stops blocking the election. Clear Placeholder, so
+            // next.  Clear Placeholder, so
             // that the write creates a new placeholder with a new TTL if the queue still has no holder.
             next = next with { Placeholder = null, Waiters = Array.ConvertAll(next.Waiters, Reset) };
         }
@@ -85,6 +85,6 @@ internal sealed class WaiterRecovery(
         return ReferenceEquals(next, document) && document.Pages is not { HasEmptyPages: true } ? null : next;
 
         static Waiter Reset(Waiter waiter) =>
-            waiter.IsOffered || waiter.IsSuccessor ? waiter with { IsOffered = false, IsSuccessor = false } : waiter;
+            waiter.IsOffered ? waiter with { IsOffered = false } : waiter;
     }
 }

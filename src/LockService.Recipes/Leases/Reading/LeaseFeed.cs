@@ -204,7 +204,6 @@ internal sealed class LeaseFeed<TEvent>(
             Owner = known.Record.Owner,
             Mode = known.Record.Permits > 0 ? null : known.Record.Mode,
             Permits = known.Record.Permits,
-            PoolMembers = known.Record.PoolMembers,
             FencingToken = known.Token,
             Remaining = type is LockEventType.Acquired or LockEventType.Renewed or LockEventType.ExpiringSoon ? Remaining(known) : null,
             Lease = known.Node,
@@ -243,7 +242,6 @@ internal sealed class LeaseFeed<TEvent>(
             new(node, record.Owner, record.Mode)
             {
                 Permits = record.Permits,
-                Members = record.PoolMembers,
                 Token = Token ?? 0,
             };
     }

@@ -113,7 +113,6 @@ internal sealed class LeaseReader(
         Holder holder = new(lease.Node, record.Owner, record.Mode)
         {
             Permits = record.Permits,
-            Members = record.PoolMembers,
             Token = seen.Held.Token,
         };
         return (Describe(lease.Resource, holder, record, value: null), seen);
@@ -167,7 +166,7 @@ internal sealed class LeaseReader(
                     .Where(entry => !entry.Holder.IsDelay)
                     .Select(entry => Describe(resource, entry.Holder, entry.Lease, document.Value)),
             ],
-            withWaiters ? [.. document.InGrantOrder.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
+            withWaiters ? [.. document.Waiters.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
             document.Waiters.Length
         )
         {
@@ -200,7 +199,6 @@ internal sealed class LeaseReader(
         {
             Value = value ?? record?.Value,
             Permits = holder.Permits,
-            PoolMembers = holder.Members,
         };
 
     private TimeSpan Remaining(LeaseResource resource, string node, LeaseRecord? record) =>

@@ -25,17 +25,13 @@ internal sealed class LeaseTerminator(
     /// <param name="end">The reason and the expected version. Its <see cref="LeaseEnd.Node"/> is ignored.</param>
     /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="outcome">The idempotency record to create, or null.</param>
-    /// <param name="prefer">
-    /// A function that marks an election's successor in the queue before the next lease is granted; null for none.
-    /// </param>
     /// <returns>False if the lease has already ended, or if its znode was renewed.</returns>
     internal async Task<bool> EndAsync(
         Lease lease,
         LeaseRecord record,
         LeaseEnd end,
         Deadline deadline,
-        IdempotencyRecord? outcome = null,
-        Func<LeaseDocument, LeaseDocument>? prefer = null
+        IdempotencyRecord? outcome = null
     )
     {
         if (!lease.Resource.Kind.HasQueue)
@@ -66,8 +62,7 @@ internal sealed class LeaseTerminator(
                 }
 
                 IEnumerable<LeaseDocument> next = documents
-                    .Select((document, i) => document.End(WithMinHold(document, ends[i])))
-                    .Select(document => (prefer is null ? document : prefer(document)).Advance());
+                    .Select((document, i) => document.End(WithMinHold(document, ends[i]))).Advance());
                 return (true, next.ToArray());
             },
             deadline,

@@ -56,7 +56,7 @@ internal sealed class LocalWaiter(LeaseRequest request)
     {
         if (document.HolderOf(request.Node) is { } holder)
         {
-            Grant(new HeldLease(request.RecordAt(0) with { PoolMembers = holder.Members }, holder.Token), sendTimes.Before(holder.Token));
+            Grant(new HeldLease(request.RecordAt(0), holder.Token), sendTimes.Before(holder.Token));
         }
         else if (document.WaiterOf(request.Node) is not { } waiter)
         {

@@ -8,23 +8,16 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// The election workload. Each campaign uses a unique candidate name. Leaders proclaim values that start with their name and resign in
-/// favour of other candidates, while observers read the current leader.
+/// The election workload. Each campaign uses a unique candidate name. Leaders proclaim values that start with their name and resign,
+/// while observers read the current leader.
 /// </summary>
 internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Elections = 3;
     private const int Candidates = 10;
 
-    /// <summary>
-    /// The permitted delay from a lease's expiry to the next grant. It is unlimited here, because a resigning leader may name a successor
-    /// that has disappeared, which legitimately delays the next grant.
-    /// </summary>
-    private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
-
     private readonly LockHistory _history = new(start);
     private readonly ConcurrentQueue<Sighting> _sightings = new();
-    private readonly ConcurrentDictionary<string, string> _standing = new();
     private int _campaigns;
 
     public string Name => "elections";
@@ -64,7 +57,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         [
             ExclusionChecker.Check(_history),
             TokenChecker.Check(_history),
-            LeaseChecker.Check(_history, s_mostOvershoot),
+            LeaseChecker.Check(_history, TimeSpan.MaxValue),
             CheckSightings(),
             LockFaultWorkload.Answers(caller),
         ];
@@ -91,7 +84,6 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
                 Ttl = ttl,
                 Wait = wait,
             };
-            _standing[path] = candidate;
             LockOperation elected = await AskAsync(
                 asked,
                 "campaign",
@@ -151,9 +143,7 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
                 break;
         }
 
-        string? successor =
-            random.Next(2) == 0 && _standing.TryGetValue(elected.Lock, out string? other) && other != elected.Owner ? other : null;
-        await AskAsync(Later(LockCall.Release), "resign", new { leaseId = elected.LeaseId, successor }, default, 410);
+        await AskAsync(Later(LockCall.Release), "resign", new { leaseId = elected.LeaseId }, default, 410);
     }
 
     /// <summary>Sends a command, and records it as a lock operation so that the lock checkers apply.</summary>

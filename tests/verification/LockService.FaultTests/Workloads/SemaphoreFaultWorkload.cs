@@ -7,16 +7,14 @@ using LockService.Testing.Histories;
 namespace LockService.FaultTests.Workloads;
 
 /// <summary>
-/// The semaphore workload. Clients take one to three permits from two semaphores and a pool, while another client changes the limits and
-/// the pool's members.
+/// The semaphore workload. Clients take one to three permits from three semaphores, while another client changes the limits.
 /// </summary>
 internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? logs, long start, int seed) : IWorkload
 {
     private const int Workers = 12;
     private const int MostPermits = 6;
-    private const string Pool = "pool";
 
-    private static readonly string[] s_names = ["permits-0", "permits-1", Pool];
+    private static readonly string[] s_names = ["permits-0", "permits-1", "permits-2"];
 
     private readonly LockHistory _history = new(start);
     private readonly ConcurrentQueue<PermitChange> _changes = new();
@@ -80,24 +78,13 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
     private async Task SetAsync(Random random, string name, CancellationToken giveUp)
     {
         int limit = random.Next(2, MostPermits + 1);
-        string[]? members =
-            name == Pool
-                ?
-                [
-                    .. Enumerable
-                        .Range(0, 2 * MostPermits)
-                        .OrderBy(_ => random.Next())
-                        .Take(limit)
-                        .Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}")),
-                ]
-                : null;
-        object body = members is null ? new { limit } : new { members };
+        var body = new { limit };
         TimeSpan invoked = _history.Now;
         Reply? reply = (
             await caller.SettleAsync(random.Next(caller.Count), PathOf(name), body, Guid.NewGuid().ToString(), giveUp, HttpMethod.Put)
         ).Reply;
         caller.Judge(reply, $"Setting {name}");
-        _changes.Enqueue(new PermitChange(name, invoked, limit, members, reply?.Version));
+        _changes.Enqueue(new PermitChange(name, invoked, limit, reply?.Version));
     }
 
     private async Task WorkAsync(Random random, CancellationToken stop, CancellationToken giveUp)
@@ -213,9 +200,6 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
                 Token = reply.Number("fencingToken"),
                 Ttl = TimeSpan.FromMilliseconds(reply.Number("ttlMs")),
                 Waited = TimeSpan.FromMilliseconds(reply.Number("waitedMs")),
-                Members = reply.Body.TryGetProperty("members", out var members)
-                    ? [.. members.EnumerateArray().Select(member => member.GetString()!)]
-                    : [],
             };
         }
 

@@ -7,13 +7,7 @@ using LockService.Store.Requests;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>A lease on a lock, on several locks, on the leadership of an election, or on semaphore permits.</summary>
-internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited)
-{
-    /// <summary>
-    /// For a pool (a semaphore whose permits have names), the names of the permits that the lease holds. Otherwise empty.
-    /// </summary>
-    internal IReadOnlyList<string> Members { get; init; } = [];
-}
+internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited);
 
 /// <summary>The resource that a client requests. Subclasses adapt locks, multi-locks, elections and semaphores to one interface.</summary>
 /// <param name="Locks">The resource names to record in the history, and whether each is shared.</param>
@@ -121,9 +115,7 @@ internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Lo
         service.MultiLocks.ReleaseAsync(leaseId, key);
 }
 
-/// <param name="Name">The election's name.</param>
-/// <param name="Successor">Returns the successor to name when resigning, or null for none.</param>
-internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name, false)])
+internal sealed record Lead(string Name) : Prize([(Name, false)])
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {
@@ -151,7 +143,7 @@ internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name
     ) => await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted) is { } lead ? Of(lead) : null;
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.Elections.ResignAsync(Name, leaseId, Successor(), key);
+        service.Elections.ResignAsync(Name, leaseId, key);
 
     private static Lease Of(Leadership lead) => new(lead.LeaseId, lead.Term, lead.Ttl, lead.Waited);
 }
@@ -190,5 +182,5 @@ internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)
         service.Semaphores.ReleaseAsync(Name, leaseId, key);
 
     private static Lease Of(PermitGrant grant) =>
-        new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited) { Members = grant.Members ?? [] };
+        new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }

@@ -22,9 +22,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     private int _owners;
     private int _renewals;
 
-    /// <summary>The owner name of the most recent acquire.</summary>
-    internal string? LastOwner { get; private set; }
-
     /// <summary>Acquires a resource and records the result.</summary>
     /// <param name="prize">The resource.</param>
     /// <param name="ttl">The TTL to request.</param>
@@ -47,7 +44,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Permits = prize.Permits,
             MinHold = prize.MinHold,
         };
-        LastOwner = wanted.Owner;
         TimeSpan? hungUp = null;
         using var hangUp = new CancellationTokenSource();
         using ITimer? timer = patience is { } limit
@@ -277,7 +273,6 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
                 Token = lease.Token,
                 Ttl = lease.Ttl * certain,
                 Waited = lease.Waited * certain,
-                Members = lease.Members,
             };
         }
 

@@ -41,17 +41,7 @@ internal sealed class LeaseWorkload : IWorkload
         cluster.Tell(name, _features.ToString());
         _client = new LeaseClient(cluster, _history, _features, name);
         int count = kind == LeaseKind.Several ? _random.Next(2, 6) : _random.Next(1, 4);
-        _names =
-        [
-            .. Enumerable
-                .Range(0, count)
-                .Select(number =>
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"{(kind == LeaseKind.Permits && _random.Next(2) == 0 ? "pool" : name)}-{number}"
-                    )
-                ),
-        ];
+        _names = [.. Enumerable.Range(0, count).Select(number => string.Create(CultureInfo.InvariantCulture, $"{name}-{number}"))];
         _setter = kind == LeaseKind.Permits ? new PermitSetter(cluster, _history, _names) : null;
         _stores = _names.ToDictionary(name => name, _ => new FencedStore(fenced: true));
     }
@@ -211,7 +201,7 @@ internal sealed class LeaseWorkload : IWorkload
         switch (_kind)
         {
             case LeaseKind.Lead:
-                return new Lead(name, () => _random.Next(2) == 0 ? _client.LastOwner : null);
+                return new Lead(name);
             case LeaseKind.Permits:
                 int permits = _random.Next(3) == 0 ? _random.Next(1, PermitSetter.Most + 1) : 1;
                 return new SomePermits(name, permits) { Permits = permits };
@@ -336,6 +326,6 @@ internal enum LeaseKind
     /// <summary>Leadership of an election.</summary>
     Lead,
 
-    /// <summary>Semaphore permits and pool members.</summary>
+    /// <summary>Semaphore permits.</summary>
     Permits,
 }

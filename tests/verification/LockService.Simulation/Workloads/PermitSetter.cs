@@ -8,7 +8,7 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>
-/// Changes the limits and pool members of semaphores while they are in use. It also checks that a waiter does not keep waiting while enough
+/// Changes the limits of semaphores while they are in use. It also checks that a waiter does not keep waiting while enough
 /// permits are free.
 /// </summary>
 internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOnlyList<string> names)
@@ -61,20 +61,10 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
     internal CheckReport Check(FaultTimes faults) =>
         new("free permits", faults.Count == 0 ? _idle : [], new Dictionary<string, double> { ["changes"] = _changes.Count });
 
-    /// <summary>Sets a random limit or pool, retrying with an idempotency key.</summary>
+    /// <summary>Sets a random limit, retrying with an idempotency key.</summary>
     private async Task SetAsync(string name)
     {
         int limit = _random.Next(1, Most + 1);
-        string[]? members = name.StartsWith("pool", StringComparison.Ordinal)
-            ?
-            [
-                .. Enumerable
-                    .Range(0, 2 * Most)
-                    .OrderBy(_ => _random.Next())
-                    .Take(limit)
-                    .Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}")),
-            ]
-            : null;
         string key = string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = history.Now;
         int instance = _random.Next(cluster.Instances.Length);
@@ -86,8 +76,8 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
             answer = await AskAsync(repeats: true);
         }
 
-        _changes.Add(new PermitChange(name, invoked, limit, members, answer.Value?.Version));
-        cluster.Tell("client", $"{_changes[^1]} {string.Join('+', members ?? [])}");
+        _changes.Add(new PermitChange(name, invoked, limit, answer.Value?.Version));
+        cluster.Tell("client", _changes[^1].ToString());
 
         Task<Answer<SemaphoreState?>> AskAsync(bool repeats) =>
             cluster.Caller.AskAsync(
@@ -97,7 +87,7 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
                         Answer<SemaphoreState?>.Ok,
                         await service.Semaphores.SetAsync(
                             name,
-                            new SemaphoreSettings(limit, members),
+                            limit,
                             StateCondition.None,
                             Caller.Key("set", key),
                             aborted
