@@ -78,7 +78,6 @@ internal sealed partial class Program
         RouteGroupBuilder recipes = app.MapGroup("").AddEndpointFilter(BufferedJson.FilterAsync).WithLoadShedding();
         recipes.MapLocks();
         recipes.MapLeases();
-        recipes.MapMultiLocks();
         recipes.MapCounters();
         recipes.MapQueues();
         recipes.MapSemaphores();

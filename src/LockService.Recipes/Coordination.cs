@@ -84,9 +84,6 @@ public sealed class Coordination : IAsyncDisposable
     /// <summary>Leased locks.</summary>
     internal LockRecipe Locks => Get<LockRecipe>();
 
-    /// <summary>Leases on several locks at once.</summary>
-    internal MultiLockRecipe MultiLocks => Get<MultiLockRecipe>();
-
     /// <summary>Batch operations on leases of any kind.</summary>
     internal ManyLeases Leases => Get<ManyLeases>();
 

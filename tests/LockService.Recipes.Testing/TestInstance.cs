@@ -77,8 +77,6 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal LockRecipe Locks => _instance.Locks;
 
-    internal MultiLockRecipe MultiLocks => _instance.MultiLocks;
-
     internal ManyLeases ManyLeases => _instance.Leases;
 
     internal ElectionRecipe Elections => _instance.Elections;

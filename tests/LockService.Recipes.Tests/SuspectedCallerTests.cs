@@ -22,7 +22,7 @@ public sealed class SuspectedCallerTests
 
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(1);
 
-    public static TheoryData<string> Kinds => ["lock", "keyed lock", "multi-lock", "permits", "lead", "once loader"];
+    public static TheoryData<string> Kinds => ["lock", "keyed lock", "permits", "lead", "once loader"];
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -138,11 +138,6 @@ public sealed class SuspectedCallerTests
                 return Assert
                     .IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("x", options, cancellationToken))
                     .Grant.LeaseId;
-            case "multi-lock":
-                LockMember[] members = [new("x", LockMode.Exclusive), new("y", LockMode.Exclusive)];
-                return Assert
-                    .IsType<AcquireResult.Granted>(await instance.MultiLocks.AcquireAsync(members, options, cancellationToken))
-                    .Grant.LeaseId;
             case "permits":
                 var permits = new PermitOptions
                 {
@@ -176,7 +171,6 @@ public sealed class SuspectedCallerTests
             await (
                 kind switch
                 {
-                    "multi-lock" => instance.MultiLocks.ReleaseAsync(lease, null),
                     "permits" => instance.Semaphores.ReleaseAsync("x", lease, null),
                     "lead" => instance.Elections.ResignAsync("x", lease, null),
                     "once loader" => instance.Once.ReleaseAsync("x", lease, null),

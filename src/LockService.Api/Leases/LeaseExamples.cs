@@ -20,7 +20,7 @@ internal static class LeaseExamples
                 """,
             ["releaseLeases"] = $$"""{ "released": 1, "lost": ["{{Examples.Lease}}AAAAAA.report"] }""",
             ["getLease"] = """
-                { "kind": "lock", "names": ["report"], "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "remainingMs": 21500,
+                { "kind": "lock", "name": "report", "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "remainingMs": 21500,
                   "ttlMs": 600000, "acquiredAt": "2026-01-31T09:15:00.000Z", "metadata": { "job": "42" } }
                 """,
             ["listenToRevokedLeases"] = """

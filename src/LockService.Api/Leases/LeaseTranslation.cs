@@ -4,7 +4,6 @@ using LockService.Api.Locks;
 using LockService.Api.Responses;
 using LockService.Contracts;
 using LockService.Contracts.Leases;
-using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Locks;
 using LockService.Store.Feeds;
@@ -26,17 +25,14 @@ internal static class LeaseTranslation
     internal static LeaseStateReply ToReply(this LeaseState lease) =>
         new(
             lease.Kind,
-            [.. lease.Names],
+            lease.Name,
             lease.Holder.Owner,
-            lease.Locks is null && lease.Permits is null ? lease.Holder.Mode.ToReply() : null,
+            lease.Permits is null ? lease.Holder.Mode.ToReply() : null,
             lease.Holder.FencingToken,
             lease.Holder.Remaining!.Value.ToMilliseconds(),
             lease.Ttl.ToMilliseconds(),
             lease.Holder.AcquiredAt,
             lease.Holder.Metadata,
-            lease.Locks is null
-                ? null
-                : [.. lease.Locks.Select(member => new LeasedLock(member.Name, member.Mode.ToReply(), lease.Holder.FencingToken))],
             lease.Permits
         );
 

@@ -16,13 +16,6 @@ internal static class LockExamples
           "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
         """;
 
-    private const string MultiLeaseReply = $$"""
-        { "locks": [{ "name": "accounts:17", "mode": "exclusive", "fencingToken": 4294967338 },
-                    { "name": "rates", "mode": "shared", "fencingToken": 4294967338 }],
-          "leaseId": "{{Examples.Lease}}.accounts:17", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 600000,
-          "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:25:00.000Z" }
-        """;
-
     internal static readonly Examples All = new("report")
     {
         Requests = new Dictionary<string, string>
@@ -32,19 +25,11 @@ internal static class LockExamples
             ["renewLock"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
             ["releaseLock"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
             ["verifyLock"] = """{ "fencingToken": 4294967338 }""",
-            ["acquireLocks"] = """
-                { "locks": [{ "name": "rates", "mode": "shared" }, { "name": "accounts:17", "mode": "exclusive" }], "ttlMs": 600000, "waitMs": 0,
-                  "owner": "billing-7", "metadata": { "job": "42" } }
-                """,
-            ["renewLocks"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}", "ttlMs": 600000 }""",
-            ["releaseLocks"] = $$"""{ "leaseId": "{{Examples.LeasePlaceholder}}" }""",
         },
         Replies = new Dictionary<string, string>
         {
             ["acquireLock"] = LeaseReply,
             ["renewLock"] = LeaseReply,
-            ["acquireLocks"] = MultiLeaseReply,
-            ["renewLocks"] = MultiLeaseReply,
             ["getLock"] = $$"""
                 { "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}],
                   "waiters": [{ "position": 1, "owner": "billing-8", "mode": "exclusive", "waitingMs": 1200 }], "queueLength": 1 }

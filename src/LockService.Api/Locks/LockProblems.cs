@@ -26,12 +26,12 @@ internal static class LockProblems
 internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
 {
     internal LockHeld(AcquireResult.Held held)
-        : base(LockProblems.Held, DetailOf(held.States[0]), FieldsOf(held.States[0])) => RetryAfter = held.RetryAfter;
+        : base(LockProblems.Held, DetailOf(held.State), FieldsOf(held.State)) => RetryAfter = held.RetryAfter;
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
 
-    internal static string Closed(LockState state) =>
+    private static string Closed(LockState state) =>
         state.LastOwner is { } owner
             ? $"The lock '{state.Name}' was released by '{owner}', but is unavailable until its minimum hold time has elapsed."
             : $"The lock '{state.Name}' is in its lock delay, because its last lease expired or was revoked. Nobody can acquire the "
@@ -49,34 +49,4 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
             [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.HolderCount - 1} more.",
         };
-}
-
-/// <summary>409: at least one lock of a multi-lock request is unavailable.</summary>
-internal sealed class LocksHeld : ProblemResult, IEndpointMetadataProvider
-{
-    internal LocksHeld(AcquireResult.Held held)
-        : base(LockProblems.Held, DetailOf(held.States), FieldsOf(held.States)) => RetryAfter = held.RetryAfter;
-
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(LockProblems.Held));
-
-    private static LockHeldProblem FieldsOf(IReadOnlyList<LockState> states) =>
-        new()
-        {
-            Holders = [.. states.SelectMany(state => state.Holders.Select(holder => holder.ToReply() with { Name = state.Name }))],
-            QueueLength = states.Sum(state => state.QueueLength),
-        };
-
-    private static string DetailOf(IReadOnlyList<LockState> states)
-    {
-        if (states.FirstOrDefault(state => state.Holders.Count > 0) is { } held)
-        {
-            return $"The lock '{held.Name}' is held by '{held.Holders[0].Owner}'; {states.Count} of the locks {(states.Count == 1 ? "is" : "are")} not free.";
-        }
-
-        return states.FirstOrDefault(state => state.Closed is not null) is { } closed
-            ? LockHeld.Closed(closed)
-            : "The locks have no holder at the moment, but another waiter is next in line for at least one of them. Retry, or set "
-                + "waitMs to wait for your turn.";
-    }
 }

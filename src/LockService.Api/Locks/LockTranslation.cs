@@ -28,18 +28,6 @@ internal static class LockTranslation
             grant.ExpiresAt
         );
 
-    internal static MultiLeaseReply ToMultiReply(this LockGrant grant) =>
-        new(
-            [.. grant.Locks!.Select(member => new LeasedLock(member.Name, member.Mode.ToReply(), grant.FencingToken))],
-            grant.LeaseId,
-            grant.FencingToken,
-            grant.Owner,
-            grant.Ttl.ToMilliseconds(),
-            grant.Waited.ToMilliseconds(),
-            grant.AcquiredAt,
-            grant.ExpiresAt
-        );
-
     internal static LockReply ToReply(this LockState state) =>
         new(
             state.Name,

@@ -34,8 +34,8 @@ internal static class IdMixUps
     {
         if (LeasedResource.Of(lease.Id) is { } resource)
         {
-            string owner = resource.IsMultiLock ? "a multi-lock" : Describe(resource.Kind, resource.Name);
-            string route = resource.IsMultiLock ? "/v1/multilocks" : $"/v1/{resource.Kind}/{Uri.EscapeDataString(resource.Name)}";
+            string owner = Describe(resource.Kind, resource.Name);
+            string route = $"/v1/{resource.Kind}/{Uri.EscapeDataString(resource.Name)}";
             string? wrong = lease.IsForMessage ? "not to a queue message" : FindWrongTarget(context, resource);
             return wrong is null ? null : $"belongs to {owner}, {wrong}. Use it with the operations of {context.Request.PathBase}{route}.";
         }
@@ -57,15 +57,10 @@ internal static class IdMixUps
     private static string? FindWrongTarget(HttpContext context, LeasedResource resource)
     {
         string? kind = context.GetEndpoint()!.Metadata.GetRequiredMetadata<RouteAccess>().Kind;
-        if (kind is null or "config")
+        if (kind is null or "config" || context.Request.RouteValues[NameInPath.Parameter] is not string name)
         {
             // Batches, transactions and bound configuration keys accept a lease on any resource.
             return null;
-        }
-
-        if (context.Request.RouteValues[NameInPath.Parameter] is not string name)
-        {
-            return resource.IsMultiLock ? null : "not to a multi-lock";
         }
 
         return resource == new LeasedResource(kind, name) ? null : $"but was sent to {Describe(kind, name)}";

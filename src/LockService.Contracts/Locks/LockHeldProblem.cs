@@ -12,14 +12,11 @@ public static class LockErrorCodes
 /// <summary>The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry.</summary>
 public sealed record LockHeldProblem : Problem
 {
-    /// <summary>
-    /// The current holders, at most 100 per lock. For a multi-lock request, the holders of all unavailable locks, each with the lock's
-    /// `name`.
-    /// </summary>
+    /// <summary>The first 100 holders.</summary>
     [Required]
     public IReadOnlyList<HolderReply>? Holders { get; init; }
 
-    /// <summary>The number of waiters. For a multi-lock request, the total for all unavailable locks.</summary>
+    /// <summary>The number of waiters.</summary>
     [Required]
     public int? QueueLength { get; init; }
 }

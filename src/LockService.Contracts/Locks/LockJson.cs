@@ -7,8 +7,6 @@ namespace LockService.Contracts.Locks;
 [JsonSerializable(typeof(AcquireRequest))]
 [JsonSerializable(typeof(LeaseReply))]
 [JsonSerializable(typeof(ReleaseLockRequest))]
-[JsonSerializable(typeof(MultiAcquireRequest))]
-[JsonSerializable(typeof(MultiLeaseReply))]
 [JsonSerializable(typeof(VerifyRequest))]
 [JsonSerializable(typeof(VerifyReply))]
 [JsonSerializable(typeof(LockReply))]

@@ -38,15 +38,13 @@ public sealed record LockReply(
 /// this service.
 /// </param>
 /// <param name="Metadata">The metadata that the holder sent with its request.</param>
-/// <param name="Name">The lock's name. Present only where the holders of several locks are listed together.</param>
 public sealed record HolderReply(
     [property: Required] string Owner,
     [property: Required] LockMode Mode,
     [property: Required] long FencingToken,
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? RemainingMs,
-    [property: Required] IReadOnlyDictionary<string, string> Metadata,
-    string? Name = null
+    [property: Required] IReadOnlyDictionary<string, string> Metadata
 );
 
 /// <summary>A client that is waiting for a lock.</summary>

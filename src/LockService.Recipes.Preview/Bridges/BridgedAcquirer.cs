@@ -21,8 +21,8 @@ namespace LockService.Recipes.Preview.Bridges;
 /// <remarks>
 /// <list type="number">
 /// <item>
-/// For each bridged lock in name order, create a <em>contender</em> (a sequential znode in the bridged lock's queue, see
-/// <see cref="BridgedLock"/>), and wait until no earlier contender blocks it.
+/// Create a <em>contender</em> (a sequential znode in the bridged lock's queue, see <see cref="BridgedLock"/>), and wait until no earlier
+/// contender blocks it.
 /// </item>
 /// <item>
 /// While waiting, renew the lease, whose TTL is at most one ZooKeeper session timeout. If this instance dies, its contender then blocks other
@@ -33,7 +33,7 @@ namespace LockService.Recipes.Preview.Bridges;
 /// treated as a new request.
 /// </item>
 /// </list>
-/// On a timeout or failure the lease is released, which also deletes its contenders.
+/// On a timeout or failure the lease is released, which also deletes its contender.
 /// </remarks>
 internal sealed class BridgedAcquirer(
     Acquirer acquirer,
@@ -47,8 +47,7 @@ internal sealed class BridgedAcquirer(
 )
 {
     /// <inheritdoc cref="AcquireOverride"/>
-    internal Acquire? Override(IReadOnlyList<LeaseResource> resources) =>
-        resources.Any(resource => locks.Find(resource) is not null) ? AcquireAsync : null;
+    internal Acquire? Override(LeaseResource resource) => locks.Find(resource) is null ? null : AcquireAsync;
 
     private async Task<AcquireResult> AcquireAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
@@ -58,7 +57,7 @@ internal sealed class BridgedAcquirer(
         return result is AcquireResult.Granted(var grant) ? await ContendAsync(request, grant, record, cancellationToken) : result;
     }
 
-    /// <summary>Waits until the granted lease is also first in each bridged lock. Releases the lease on a timeout or failure.</summary>
+    /// <summary>Waits until the granted lease is also first in the bridged lock. Releases the lease on a timeout or failure.</summary>
     private async Task<AcquireResult> ContendAsync(
         LeaseRequest request,
         LockGrant grant,
@@ -71,13 +70,12 @@ internal sealed class BridgedAcquirer(
         bool mustRelease = true;
         try
         {
-            (LeaseResource? timedOutAt, bool hasWaited) = await waits.WaitAsync(request, cancellationToken);
-            if (timedOutAt is not null)
+            (bool isFirst, bool hasWaited) = await waits.WaitAsync(request, cancellationToken);
+            if (!isFirst)
             {
                 await grants.ReleaseAsync(request, releasableVersion);
                 mustRelease = false;
-                LockState state = await leaseReader.ReadAsync(timedOutAt, cancellationToken);
-                return new AcquireResult.Held([state], Rejection.RetryAfter(state));
+                return new AcquireResult.Held(await leaseReader.ReadAsync(request.Resource, cancellationToken));
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -121,7 +119,7 @@ internal sealed class BridgedAcquirer(
     }
 }
 
-/// <summary>Creates the contenders of a granted lease, and keeps the lease alive until no other contender blocks them.</summary>
+/// <summary>Creates the contender of a granted lease, and keeps the lease alive until no other contender blocks it.</summary>
 internal sealed class ContenderWaits(
     BridgedLocks locks,
     BridgedGrants grants,
@@ -130,45 +128,36 @@ internal sealed class ContenderWaits(
     TimeProvider clock
 )
 {
-    /// <returns>The lock at which the wait timed out or null, and whether any contender was blocked.</returns>
-    internal async Task<(LeaseResource? TimedOutAt, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
+    /// <returns>Whether the contender became first before the wait timed out, and whether it was ever blocked.</returns>
+    internal async Task<(bool IsFirst, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         bool mayWait = request.RemainingWait(clock) > TimeSpan.Zero;
-        using WaiterLimit.Reservation? seats = mayWait ? localWaiters.Limit.Reserve(request.Resources.Count) : null;
-        bool hasWaited = false;
-        foreach ((LeaseResource resource, LockMode mode) in request.Resources.Zip(request.Modes))
+        using WaiterLimit.Reservation? seat = mayWait ? localWaiters.Limit.Reserve(1) : null;
+        BridgedLock bridged = locks.Find(request.Resource)!;
+        string contender = bridged.ContenderOf(request.Node, request.Options.Mode);
+        if (!await bridged.EnterAsync(request.Lease.Path, contender, request.Options.Owner))
         {
-            if (locks.Find(resource) is not { } bridged)
-            {
-                continue;
-            }
-
-            // Bind the contender to the lease's znode under this lock, not under the first lock of a multi-lock lease. It then passes to
-            // this lock's own lock delay, which can end independently of the others.
-            string contender = bridged.ContenderOf(request.Node, mode);
-            if (!await bridged.EnterAsync(resource.Child(request.Node), contender, request.Options.Owner))
-            {
-                throw BridgedGrants.Lost();
-            }
-
-            while (await bridged.FindBlockerAsync(contender) is { } blocker)
-            {
-                if (request.RemainingWait(clock) <= TimeSpan.Zero)
-                {
-                    return (resource, hasWaited);
-                }
-
-                hasWaited = true;
-                await RenewAndWaitAsync(request, bridged, blocker, cancellationToken);
-            }
+            throw BridgedGrants.Lost();
         }
 
-        return (null, hasWaited);
+        bool hasWaited = false;
+        while (await bridged.FindBlockerAsync(contender) is { } blocker)
+        {
+            if (request.RemainingWait(clock) <= TimeSpan.Zero)
+            {
+                return (false, hasWaited);
+            }
+
+            hasWaited = true;
+            await RenewAndWaitAsync(request, bridged, blocker, cancellationToken);
+        }
+
+        return (true, hasWaited);
     }
 
     private async Task RenewAndWaitAsync(LeaseRequest request, BridgedLock bridged, Contender blocker, CancellationToken cancellationToken)
     {
-        TimeSpan ttl = request.RecordAt(0).Lease;
+        TimeSpan ttl = request.Template.Lease;
         if (await grants.RenewAsync(request, new RenewTerms(ttl), record: null) is null)
         {
             throw BridgedGrants.Lost();
@@ -204,7 +193,7 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     internal Task ReleaseAsync(LeaseRequest request, int version) =>
         terminator.EndAsync(
             request.Lease,
-            request.RecordAt(0),
+            request.Template,
             new LeaseEnd(request.Node, Version: version) { Reopens = true },
             pipelines.NewDeadline()
         );

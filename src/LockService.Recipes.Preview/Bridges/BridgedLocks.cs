@@ -21,7 +21,7 @@ internal sealed class BridgedLocks(
     /// <returns>Null if the resource is not a lock, or if no configured bridge covers it.</returns>
     internal BridgedLock? Find(LeaseResource resource)
     {
-        if (resource.Kind.Folder != LeaseKind.Lock.Folder)
+        if (resource.Kind != LeaseKind.Lock)
         {
             return null;
         }

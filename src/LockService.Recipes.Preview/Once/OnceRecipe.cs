@@ -69,7 +69,7 @@ internal sealed class OnceRecipe(
         }
 
         AcquireOptions withoutWait = options with { Wait = TimeSpan.Zero };
-        AcquireResult result = await leases.AcquireAsync([leases.Resource(key)], [LockMode.Exclusive], withoutWait, cancellationToken);
+        AcquireResult result = await leases.AcquireAsync(key, withoutWait, cancellationToken);
         return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
             ? await WaitAsync(key, options, current.Zxid ?? 0, cancellationToken)
             : await ConcludeAsync(key, options, result, cancellationToken);
@@ -155,8 +155,7 @@ internal sealed class OnceRecipe(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bool isAnswered = false;
         Task<AcquireResult> acquiring = leases.AcquireAsync(
-            [leases.Resource(key)],
-            [LockMode.Exclusive],
+            key,
             options with
             {
                 IsAnswered = () => isAnswered,

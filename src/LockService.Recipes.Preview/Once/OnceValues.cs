@@ -72,7 +72,7 @@ internal sealed class OnceValues
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(lease.Resource.Name);
         DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(lease.Resource.Name);
-        var loader = _terminator.Enlist(lease, [loaderLock]);
+        var loader = _terminator.Enlist(lease, loaderLock);
         var computed = new ComputedValue(value, _sharedClock.Latest, (long)ttl.TotalMilliseconds);
         CommitResult? written = await _transactions.RunAsync(
             [document, loaderLock, loader],

@@ -24,28 +24,23 @@ internal sealed class LeasePlanner(
     /// Adds the leases that the transaction releases, with the documents (lists of holders and waiters) of the resources that they hold.
     /// Call this before <see cref="AddLease"/>, which adds a lease without its documents.
     /// </summary>
-    internal async Task AddReleasesAsync(TransactionParts parts, IEnumerable<string> leaseIds, Deadline deadline)
+    internal void AddReleases(TransactionParts parts, IEnumerable<string> leaseIds)
     {
-        Lease[] leases = [.. leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>().DistinctBy(lease => lease.Id)];
-        Dictionary<string, string[]> locks = await FindLocksAsync(Array.FindAll(leases, lease => lease.IsOfSeveralLocks), deadline);
-        foreach (Lease lease in leases)
+        foreach (Lease lease in leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>())
         {
             // A group has no document.
-            string[] names = lease.Resource.Kind.HasQueue ? locks.GetValueOrDefault(lease.Id, [lease.Resource.Name]) : [];
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, [.. names.Select(name => AddDocument(lease, name))]));
+            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, lease.Resource.Kind.HasQueue ? AddDocument(lease.Resource) : null));
         }
 
-        DocumentParticipant<LeaseDocument?, bool> AddDocument(Lease lease, string name) =>
-            parts.GetOrAdd(PartKind.LeaseDocument, $"{lease.Resource.Kind.Folder}/{name}", () =>
-                leaseStore.Of(lease.Resource.Kind).Documents.Enlist(name)
-            );
+        DocumentParticipant<LeaseDocument?, bool> AddDocument(LeaseResource resource) =>
+            parts.GetOrAdd(PartKind.LeaseDocument, resource.Path, () => leaseStore.Of(resource.Kind).Documents.Enlist(resource.Name));
     }
 
     internal void AddLease(TransactionParts parts, string leaseId)
     {
         if (Lease.Parse(options.Root, leaseId) is { } lease)
         {
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, []));
+            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, queue: null));
         }
     }
 
@@ -56,17 +51,4 @@ internal sealed class LeasePlanner(
         parts.GetOrAdd(PartKind.Lock, name, () =>
             new LockParticipant(leaseStore, leaseReader, store, reads, leaseStore.Of(LeaseKind.Lock)[name])
         );
-
-    /// <summary>Reads the names of the locks of leases that hold several locks. The result is keyed by lease id.</summary>
-    private async Task<Dictionary<string, string[]>> FindLocksAsync(Lease[] leases, Deadline deadline)
-    {
-        if (leases.Length == 0)
-        {
-            return [];
-        }
-
-        return (await leaseReader.FindAsync(leases, deadline))
-            .OfType<SeenLease>()
-            .ToDictionary(seen => seen.Lease.Id, seen => seen.Held.Record.Locks!.Select(member => member.Name).ToArray());
-    }
 }

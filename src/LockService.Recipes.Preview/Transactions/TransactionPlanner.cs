@@ -18,18 +18,13 @@ internal sealed class TransactionPlanner(
 )
 {
     /// <summary>Plans a transaction. <paramref name="operations"/> must contain the operations of both branches.</summary>
-    internal async Task<TransactionParts> PlanAsync(
+    internal TransactionParts Plan(
         IReadOnlyList<TransactionCondition> conditions,
-        IReadOnlyList<TransactionOperation> operations,
-        Deadline deadline
+        IReadOnlyList<TransactionOperation> operations
     )
     {
         var parts = new TransactionParts(options.Root);
-        await leases.AddReleasesAsync(
-            parts,
-            operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId),
-            deadline
-        );
+        leases.AddReleases(parts, operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId));
         foreach (TransactionOperation operation in operations)
         {
             Add(parts, operation, operations);

@@ -123,7 +123,7 @@ internal sealed class TransactionRecipe(
         Deadline deadline
     )
     {
-        TransactionParts parts = await planner.PlanAsync(conditions, [.. then, .. otherwise], deadline);
+        TransactionParts parts = planner.Plan(conditions, [.. then, .. otherwise]);
         int attempts;
         while (true)
         {
@@ -208,7 +208,7 @@ internal sealed class TransactionRecipe(
         var deadline = Deadline.After(options.StoreDeadline, clock);
         while (!deadline.HasPassed(clock))
         {
-            TransactionParts parts = await planner.PlanAsync([], reads, deadline);
+            TransactionParts parts = planner.Plan([], reads);
             (OperationResult[] results, _) = await transactions.RunAsync(
                 parts.All,
                 () => (Commits: false, reads.Select(parts.Apply).ToArray()),

@@ -80,12 +80,12 @@ internal sealed class ElectionRecipe(
                 : new CampaignResult.Ended();
         }
 
-        return await leases.AcquireAsync([leases.Resource(name)], [LockMode.Exclusive], asked, cancellationToken) switch
+        return await leases.AcquireAsync(name, asked, cancellationToken) switch
         {
             AcquireResult.Granted(var grant) => new CampaignResult.Elected(
                 await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value)
             ),
-            AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.States[0]).Leader, held.RetryAfter),
+            AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.State).Leader, held.RetryAfter),
             _ => new CampaignResult.Ended(),
         };
     }
@@ -138,15 +138,15 @@ internal sealed class ElectionRecipe(
                     return null;
                 }
 
-                (_, LeaseDocument? changed, _) = await leaseStore.ChangeOneAsync(
+                (bool isChanged, _) = await leaseStore.ChangeAsync(
                     lease.Resource,
-                    document => document.HolderOf(lease.Node) is null ? null : document with { Value = text },
+                    document => document.HolderOf(lease.Node) is null ? (false, document) : (true, document with { Value = text }),
                     deadline,
                     record
                 );
                 try
                 {
-                    return changed is not null && await ReadAsync(lease) is { } leading ? leading with { Value = value } : null;
+                    return isChanged && await ReadAsync(lease) is { } leading ? leading with { Value = value } : null;
                 }
                 catch (StoreUnavailableException e)
                 {

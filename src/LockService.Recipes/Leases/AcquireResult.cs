@@ -5,17 +5,30 @@ public abstract record AcquireResult
 {
     private AcquireResult() { }
 
-    /// <summary>The caller holds the lock, or all locks of a multi-lock.</summary>
+    /// <summary>The caller holds the lock.</summary>
     /// <param name="Grant">The lease.</param>
     public sealed record Granted(LockGrant Grant) : AcquireResult;
 
-    /// <summary>At least one lock did not become free in time. The caller holds none of them and has left their queues.</summary>
-    /// <param name="States">The state of each lock that was unavailable; never empty.</param>
-    /// <param name="RetryAfter">
-    /// When to retry. For each lock this is the shortest remaining TTL of its holders (at most 5 s), or the rest of its lock delay or
-    /// minimum hold time. The result is the maximum over all locks.
-    /// </param>
-    public sealed record Held(IReadOnlyList<LockState> States, TimeSpan RetryAfter) : AcquireResult;
+    /// <summary>The lock did not become free in time. The caller has left its queue.</summary>
+    /// <param name="State">The holders, and how many clients wait.</param>
+    public sealed record Held(LockState State) : AcquireResult
+    {
+        private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(5);
+
+        /// <summary>
+        /// When to retry: after the shortest remaining TTL of the holders, but at most 5 s, because a holder can release at any time. If a
+        /// lock delay or minimum hold lasts longer, its full remaining time.
+        /// </summary>
+        public TimeSpan RetryAfter
+        {
+            get
+            {
+                TimeSpan held = State.Holders.Select(holder => holder.Remaining ?? s_longestPause).DefaultIfEmpty().Min();
+                TimeSpan pause = held < s_longestPause ? held : s_longestPause;
+                return State.Closed > pause ? State.Closed.Value : pause;
+            }
+        }
+    }
 
     /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
     public sealed record Ended : AcquireResult;

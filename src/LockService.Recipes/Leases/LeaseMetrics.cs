@@ -71,11 +71,11 @@ internal sealed class LeaseMetrics
     {
         if (result is AcquireResult.Granted)
         {
-            Granted(request.Resources[0].Path, waited);
+            Granted(request.Resource.Path, waited);
         }
         else if (result is AcquireResult.Held or AcquireResult.LimitConflict)
         {
-            Interlocked.Increment(ref KindOf(request.Resources[0].Path).Rejected);
+            Interlocked.Increment(ref KindOf(request.Resource.Path).Rejected);
         }
     }
 
@@ -89,17 +89,8 @@ internal sealed class LeaseMetrics
     internal void Ended(string resource, LeaseEnd end, TimeSpan? held)
     {
         KindCounts kind = KindOf(resource);
-        if (!end.IsSecondary)
-        {
-            Interlocked.Increment(ref kind.Ended[(int)(end.Reason ?? LockEventType.Released)]);
-        }
-
-        if (held is not { } time)
-        {
-            return;
-        }
-
-        if (!end.IsSecondary)
+        Interlocked.Increment(ref kind.Ended[(int)(end.Reason ?? LockEventType.Released)]);
+        if (held is { } time)
         {
             _held.Record(time.TotalSeconds, kind.Tags);
         }

@@ -53,7 +53,7 @@ internal static class LeaseRegistration
         services.AddSingleton<Renewer>();
         services.AddSingleton<ForceRelease>();
         services.AddSingleton(typeof(LeaseFeeds<>));
-        foreach (LeaseKind kind in LeaseKind.All.Append(LeaseKind.MultiLock))
+        foreach (LeaseKind kind in LeaseKind.All)
         {
             services.AddKeyedSingleton(kind.Name, kind);
             services.AddKeyedSingleton<Lessor>(kind.Name);

@@ -2,7 +2,7 @@ using LockService.Recipes.Leases.Model;
 
 namespace LockService.Recipes.Leases;
 
-/// <summary>The resource that a lease belongs to; for a multi-lock, the first lock.</summary>
+/// <summary>The resource that a lease belongs to.</summary>
 /// <param name="Kind">The kind of resource, such as <c>locks</c>.</param>
 /// <param name="Name">Its name.</param>
 public sealed record LeasedResource(string Kind, string Name)
@@ -10,16 +10,11 @@ public sealed record LeasedResource(string Kind, string Name)
     /// <summary>The kinds of resource that can be force-released.</summary>
     public static IReadOnlyList<string> RevocableKinds { get; } = [.. LeaseKind.Queued.Select(kind => kind.Folder)];
 
-    /// <summary>Whether the lease was acquired as a multi-lock, even if it covers only one lock.</summary>
-    public bool IsMultiLock { get; private init; }
-
     /// <summary>Extracts the resource from a lease id without checking that the lease exists.</summary>
     /// <returns>Null if the text is not a lease id, or is the id of a message lease, which contains no name.</returns>
     public static LeasedResource? Of(string leaseId)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
-        return Lease.Parse("", leaseId) is { Resource: var on } lease
-            ? new LeasedResource(on.Kind.Folder, on.Name) { IsMultiLock = lease.IsOfSeveralLocks }
-            : null;
+        return Lease.Parse("", leaseId)?.Resource is { } resource ? new LeasedResource(resource.Kind.Folder, resource.Name) : null;
     }
 }

@@ -83,32 +83,29 @@ internal sealed class Lessor(
         return Find(leaseId) is { } lease && lease.Resource.Name == name ? lease : null;
     }
 
-    /// <summary>
-    /// Acquires one lease on the given resources, or replays the grant of an earlier request with the same idempotency key.
-    /// </summary>
-    /// <param name="resources">The resources, sorted by name.</param>
-    /// <param name="modes">The mode for each resource.</param>
+    /// <summary>Acquires a lease, or replays the grant of an earlier request with the same idempotency key.</summary>
+    /// <param name="name">The resource.</param>
     /// <param name="options">The request.</param>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
     internal Task<AcquireResult> AcquireAsync(
-        IReadOnlyList<LeaseResource> resources,
-        IReadOnlyList<LockMode> modes,
+        string name,
         AcquireOptions options,
         CancellationToken cancellationToken
     )
     {
+        LeaseResource resource = Resource(name);
         long arrivedAt = clock.GetTimestamp();
-        Acquire? bridged = findOverride(resources);
+        Acquire? bridged = findOverride(resource);
         return idempotency.RunAsync<AcquireResult>(
             bridged is null ? options.Key?.AsSingleWrite() : options.Key,
             (record, _) =>
             {
-                var request = new LeaseRequest(lifetime, clock, resources, modes, options, record, arrivedAt);
+                var request = new LeaseRequest(lifetime, clock, resource, options, record, arrivedAt);
                 return ExecuteAsync(request, bridged ?? acquirer.AcquireAsync, cancellationToken);
             },
             async (outcome, deadline) =>
             {
-                LockGrant? grant = await renewer.ReplayAsync(resources[0].Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
+                LockGrant? grant = await renewer.ReplayAsync(resource.Root, outcome, clock.GetElapsedTime(arrivedAt), deadline);
                 return grant is null ? (new AcquireResult.Ended(), false) : (new AcquireResult.Granted(grant), true);
             }
         );
@@ -191,7 +188,7 @@ internal sealed class Lessor(
         }
 
         using Activity? activity = Tracing.Start("acquire");
-        activity?.SetTag("kind", request.Resources[0].Kind.Folder);
+        activity?.SetTag("kind", kind.Folder);
         AcquireResult? result = null;
         try
         {

@@ -1,10 +1,10 @@
 namespace LockService.Recipes.Leases;
 
-/// <summary>A lease on a lock, or on several.</summary>
-/// <param name="Name">The name of the lock; for a multi-lock, the first in name order.</param>
+/// <summary>A granted or renewed lease.</summary>
+/// <param name="Name">The name of the resource.</param>
 /// <param name="LeaseId">The secret that renews and releases it.</param>
-/// <param name="FencingToken">Higher than the token of every earlier exclusive grant of these locks.</param>
-/// <param name="Mode">The mode in which the named lock is held.</param>
+/// <param name="FencingToken">Higher than the token of every earlier exclusive grant of this resource.</param>
+/// <param name="Mode">Exclusive or shared.</param>
 /// <param name="Owner">The owner from the request.</param>
 /// <param name="Ttl">The lease lasts this long from the moment the request was sent, plus <paramref name="Waited"/>.</param>
 /// <param name="Waited">
@@ -24,9 +24,6 @@ public sealed record LockGrant(
     DateTimeOffset ExpiresAt
 )
 {
-    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
-    public IReadOnlyList<LockMember>? Locks { get; init; }
-
     /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
     internal int Permits { get; init; }
 }

@@ -33,22 +33,16 @@ public sealed record LockState(string Name, IReadOnlyList<LockHolder> Holders, I
 }
 
 /// <summary>The state of a lease, as returned to its holder.</summary>
-/// <param name="Name">The name of the resource; for a multi-lock, the first in name order.</param>
+/// <param name="Name">The name of the resource.</param>
 /// <param name="Holder">The holder, with the time of the grant and the remaining TTL.</param>
 /// <param name="Ttl">The TTL that a renewal uses by default.</param>
 public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
 {
-    /// <summary>What is held: <c>lock</c>, <c>multilock</c> for several at once, <c>election</c> or <c>semaphore</c>.</summary>
+    /// <summary>What is held: <c>lock</c>, <c>election</c>, <c>semaphore</c>, <c>group</c> or <c>once</c>.</summary>
     public required string Kind { get; init; }
-
-    /// <summary>The locks of a multi-lock in name order; null for other leases.</summary>
-    public IReadOnlyList<LockMember>? Locks { get; init; }
 
     /// <summary>The number of semaphore permits held; null for other leases.</summary>
     public int? Permits => Holder.Permits > 0 ? Holder.Permits : null;
-
-    /// <summary>The names of all its locks.</summary>
-    public IEnumerable<string> Names => Locks is null ? [Name] : Locks.Select(member => member.Name);
 }
 
 /// <summary>A lease that was looked up by its holder's public attributes instead of its id.</summary>

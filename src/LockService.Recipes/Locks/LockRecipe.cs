@@ -76,7 +76,7 @@ internal sealed class LockRecipe(
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         return options.LeaseId is null
-            ? leases.AcquireAsync([leases.Resource(name)], [options.Mode], options, cancellationToken)
+            ? leases.AcquireAsync(name, options, cancellationToken)
             : ReacquireAsync(name, options, cancellationToken);
     }
 
@@ -154,12 +154,12 @@ internal sealed class LockRecipe(
     public Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken) =>
         leaseReader.IsTokenOfHolderAsync(leases.Resource(name), fencingToken, cancellationToken);
 
-    /// <summary>Returns whether a lease, which may be a multi-lock lease, currently holds the lock.</summary>
+    /// <summary>Returns whether a lease currently holds the lock.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     public async Task<bool> VerifyAsync(string name, string leaseId, CancellationToken cancellationToken)
     {
         ResourceName.ThrowIfInvalid(name);
-        return await GetLeaseAsync(leaseId, cancellationToken) is { } lease && lease.Names.Contains(name);
+        return await GetLeaseAsync(leaseId, cancellationToken) is { } lease && lease.Name == name;
     }
 
     /// <summary>Reads a lease. The read is linearizable.</summary>
@@ -187,7 +187,6 @@ internal sealed class LockRecipe(
         return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs))
         {
             Kind = lease.Resource.Kind.Name,
-            Locks = record.Locks,
         };
     }
 

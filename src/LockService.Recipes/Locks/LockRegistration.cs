@@ -8,7 +8,6 @@ internal static class LockRegistration
     internal static void AddLocks(this IServiceCollection services)
     {
         services.AddRecipe<LockRecipe>();
-        services.AddRecipe<MultiLockRecipe>();
         services.AddRecipe<ManyLeases>();
     }
 }

@@ -25,7 +25,7 @@ namespace LockService.Recipes.Locks;
 /// <item>Renew or release each remaining lease with its own version check. The commit pipelines batch these writes.</item>
 /// <item>If the request has an idempotency key, write its record after all leases are done.</item>
 /// </list>
-/// <para>The call is not atomic; use <see cref="MultiLockRecipe"/> for locks that must change together. After a timeout or a crash, some
+/// <para>The call is not atomic. After a timeout or a crash, some
 /// leases may be done while the call as a whole fails. A retry is safe with or without a key: it renews live leases again, and reports
 /// leases that were already released as lost.</para>
 /// </remarks>

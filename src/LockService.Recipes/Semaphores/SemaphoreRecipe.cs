@@ -78,14 +78,14 @@ internal sealed class SemaphoreRecipe(
             async (record, deadline) =>
             {
                 var limit = new PermitLimit(permits, IsSet: true) { Account = StoreAccount.CurrentId };
-                (_, LeaseDocument? next, long zxid) = await leaseStore.ChangeOneAsync(
+                (bool isSet, LeaseChange change) = await leaseStore.ChangeAsync(
                     resource,
-                    document => Holds(condition, document) ? document.SetLimit(limit).Advance() : null,
+                    document => Holds(condition, document) ? (true, document.SetLimit(limit)) : (false, document),
                     deadline,
                     record,
                     endsWrite: true
                 );
-                return next is null ? null : (next, zxid);
+                return isSet ? (change.After, change.Zxid) : null;
             },
             async (outcome, _) =>
                 ((await leaseStore.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None), outcome.Stat.CreatedZxid), true)
@@ -142,12 +142,12 @@ internal sealed class SemaphoreRecipe(
         AcquireResult result = await (
             options.LeaseId is { } own
                 ? leases.ReacquireAsync(leases.Find(name, own), options.Ttl, options.Key, cancellationToken)
-                : leases.AcquireAsync([leases.Resource(name)], [LockMode.Exclusive], asked, cancellationToken)
+                : leases.AcquireAsync(name, asked, cancellationToken)
         );
         return result switch
         {
             AcquireResult.Granted(var grant) => new PermitResult.Granted(PermitGrant.Of(grant)),
-            AcquireResult.Held held => new PermitResult.NoPermits(SemaphoreState.Of(held.States[0]), held.RetryAfter),
+            AcquireResult.Held held => new PermitResult.NoPermits(SemaphoreState.Of(held.State), held.RetryAfter),
             AcquireResult.LimitConflict { Limit: null } => new PermitResult.NotFound(),
             AcquireResult.LimitConflict { Limit: { } limit, HasWaited: var hasWaited } => new PermitResult.LimitConflict(
                 limit,

@@ -8,23 +8,10 @@ namespace LockService.Api.Tests.Access;
 /// <summary>Permissions apply to every name in a request and to every name in a response.</summary>
 public sealed class NamePermissionTests(KeyedService service) : IClassFixture<KeyedService>
 {
-    [Fact]
-    public async Task Multilock_needs_a_permission_on_each_lock()
-    {
-        Caller caller = await service.AddAsync("billing", "use locks/billing.*");
-
-        (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"billing.a"},{"name":"billing.b"}]}""")).Expect(200);
-        Answer refused = await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"billing.c"},{"name":"payroll"}]}""");
-
-        Assert.Equal("use locks/payroll", refused.ExpectProblem(403, "forbidden").Text("missing"));
-        Assert.False((bool)(await (await service.AddAsync("reader", "read *")).GetAsync("/v1/locks/billing.c")).Expect(200).Json["held"]!);
-    }
-
     [Theory]
     [InlineData("POST", "/v1/locks/billing.a/renew")]
     [InlineData("POST", "/v1/locks/billing.a/acquire")]
     [InlineData("POST", "/v1/locks/billing.a/verify")]
-    [InlineData("POST", "/v1/multilocks/release")]
     [InlineData("POST", "/v1/leases/renew")]
     [InlineData("POST", "/v1/leases/release")]
     [InlineData("GET", "/v1/leases/{leaseId}")]

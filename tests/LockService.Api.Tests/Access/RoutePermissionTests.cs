@@ -87,7 +87,6 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     [InlineData("POST", "/v1/locks/a/verify", "read locks/a")]
     [InlineData("HEAD", "/v1/locks/a", "")]
     [InlineData("DELETE", "/v1/locks/a", "admin locks/a")]
-    [InlineData("POST", "/v1/multilocks/acquire", "use locks/*")]
     [InlineData("PUT", "/v1/counters/a", "use counters/a")]
     [InlineData("DELETE", "/v1/counters/a", "admin counters/a")]
     [InlineData("GET", "/v1/queues/a/messages", "read queues/a")]
@@ -187,7 +186,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         /// <summary>Whether the request names a resource, in its path or its body.</summary>
         internal bool HasName =>
             Route.Contains('{', StringComparison.Ordinal)
-            || Route is "/v1/leases/renew" or "/v1/leases/release" or "/v1/multilocks/acquire";
+            || Route is "/v1/leases/renew" or "/v1/leases/release";
 
         internal Task<Answer> SendAsync(Caller caller) => caller.SendAsync(Method, Path, Body);
     }

@@ -178,14 +178,6 @@ internal sealed class BaselineScript(Caller caller)
         RenewAndEndLater("/v1/locks/shared", "release", leaseId);
         Later(409, "POST /v1/locks/shared/acquire");
 
-        leaseId = await LeaseAsync(
-            "POST /v1/multilocks/acquire",
-            new { locks = new[] { new { name = "a" }, new { name = "b" } }, ttlMs = HourMs }
-        );
-        Later(409, "POST /v1/locks/b/acquire");
-        RenewAndEndLater("/v1/multilocks", "release", leaseId);
-        Later(200, "GET /v1/locks/b");
-
         await NowAsync("POST /v1/locks/delayed/acquire", new { lockDelayMs = 600_000 });
         await NowAndRetryAsync("DELETE /v1/locks/delayed");
         Later(409, "POST /v1/locks/delayed/acquire");

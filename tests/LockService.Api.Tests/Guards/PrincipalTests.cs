@@ -13,16 +13,16 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
     {
         TestKey[] keys = await service.AddAsync(("audited", ["use locks/a*"]));
         Caller caller = keys[0].CallerOf(service);
-        string lease = (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"a1"},{"name":"a2"}]}"""))
+        string lease = (await caller.PostAsync("/v1/locks/a1/acquire"))
             .Expect(200)
             .Text("leaseId");
-        (await caller.PostAsync("/v1/multilocks/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
-        (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"a1"},{"name":"b1"}]}""")).Expect(403);
+        (await caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":["{{lease}}"]}""")).Expect(200);
+        (await caller.PostAsync("/v1/locks/b1/acquire")).Expect(403);
 
         await Eventually.TrueAsync("all requests are in the audit log", () => Lines().Count == 3);
 
         Assert.Equal(
-            ["a1 a2 200", "a1 204", "a1 b1 403"],
+            ["a1 200", "a1 200", "b1 403"],
             Lines().Select(line => $"{string.Join(' ', line["Resources"]!.AsArray().GetValues<string>())} {line["Status"]}")
         );
         Assert.All(Lines(), line => Assert.StartsWith((string)line["KeyId"]!, keys[0].Text, StringComparison.Ordinal));

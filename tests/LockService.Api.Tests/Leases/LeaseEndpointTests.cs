@@ -87,14 +87,14 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         Answer lease = await fixture.Caller.GetAsync(path);
 
         Assert.Equal(
-            ["kind", "names", "owner", "mode", "fencingToken", "remainingMs", "ttlMs", "acquiredAt", "metadata"],
+            ["kind", "name", "owner", "mode", "fencingToken", "remainingMs", "ttlMs", "acquiredAt", "metadata"],
             lease.Expect(200).Json.Select(member => member.Key)
         );
         Assert.Equal(
             ("lock", _name, "me", "shared", 45_000, "42"),
             (
                 lease.Text("kind"),
-                (string)lease.Json["names"]![0]!,
+                (string)lease.Json["name"]!,
                 lease.Text("owner"),
                 lease.Text("mode"),
                 lease.Number("ttlMs"),

@@ -52,7 +52,7 @@ public class NameTests(ServiceFixture fixture)
         Assert.Matches("^[A-Za-z0-9_~-]+$", id);
         foreach (string path in new[] { id, Uri.EscapeDataString(id) })
         {
-            Assert.Equal(_name, (await fixture.Caller.GetAsync($"/v1/leases/{path}")).Expect(200).Json["names"]![0]!.ToString());
+            Assert.Equal(_name, (await fixture.Caller.GetAsync($"/v1/leases/{path}")).Expect(200).Json["name"]!.ToString());
         }
 
         string ids = new JsonObject { ["leaseIds"] = new JsonArray(id) }.ToJsonString();
@@ -213,18 +213,8 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Multilocks_and_transactions_accept_special_names_in_their_bodies()
+    public async Task Transactions_accept_special_names_in_their_bodies()
     {
-        JsonArray locks = [new JsonObject { ["name"] = _name }, new JsonObject { ["name"] = $"{_name}2" }];
-        Answer lease = (
-            await fixture.Caller.PostAsync("/v1/multilocks/acquire", new JsonObject { ["locks"] = locks }.ToJsonString())
-        ).Expect(200);
-        (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}2/acquire")).ExpectProblem(409, "lock-held");
-        (
-            await fixture.Caller.PostAsync("/v1/multilocks/release", new JsonObject { ["leaseId"] = lease.Text("leaseId") }.ToJsonString())
-        ).Expect(204);
-        (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}2/acquire")).Expect(200);
-
         JsonArray then =
         [
             new JsonObject

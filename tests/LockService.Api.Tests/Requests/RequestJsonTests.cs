@@ -61,16 +61,11 @@ public sealed class RequestJsonTests
     [Fact]
     public void Null_is_treated_as_omitted_in_list_items()
     {
-        MultiAcquireRequest locks = JsonSerializer.Deserialize(
-            """{"locks":[{"name":"a","mode":null}]}""",
-            RequestJson.Of<MultiAcquireRequest>()
-        )!;
         EnqueueRequest messages = JsonSerializer.Deserialize(
             """{"messages":[{"body":1,"priority":null,"delayMs":null,"ttlMs":null,"deduplicationKey":null}]}""",
             RequestJson.Of<EnqueueRequest>()
         )!;
 
-        Assert.Equal(new LockToAcquire { Name = "a" }, Assert.Single(locks.Locks));
         Assert.Equal(new NewMessage(), Assert.Single(messages.Messages!) with { Body = default });
     }
 

@@ -90,7 +90,7 @@ public sealed class BridgeTests
             }
             else
             {
-                LockHolder told = Assert.Single(Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).States).Holders);
+                LockHolder told = Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).State.Holders);
                 Assert.Equal(("bridged", 0, null), (told.Owner, told.FencingToken, told.Remaining));
             }
 
@@ -151,24 +151,6 @@ public sealed class BridgeTests
 
             await site.PassAsync(TimeSpan.FromSeconds(10));
             Assert.Equal([bridged], await ContendersAsync(site, "report"));
-        });
-
-    [Fact]
-    public Task Each_lock_of_an_expired_multi_lock_keeps_bridged_clients_out_during_its_own_lock_delay() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start(Bridged);
-            LockMember[] locks = [new("report-1", LockMode.Exclusive), new("report-2", LockMode.Exclusive)];
-            AcquireOptions delayed = s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) };
-            await TestInstances.GrantedAsync(instance.MultiLocks.AcquireAsync(locks, delayed, default));
-            await site.Observer.IsClosedAsync("report-2");
-
-            await instance.Locks.ForceReleaseAsync("report-1", new ForceReleaseOptions { Caller = "admin" });
-
-            Assert.Empty(await ContendersAsync(site, "report-1"));
-            Assert.Single(await ContendersAsync(site, "report-2"));
-            await site.PassAsync(TimeSpan.FromSeconds(61));
-            Assert.Equal(0, (await site.Observer.ExistsAsync($"{Folder}/report-2"))?.ChildCount ?? 0);
         });
 
     [Fact]
@@ -247,36 +229,6 @@ public sealed class BridgeTests
             Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
             await locks.ReleaseAsync("report", first.LeaseId);
             Assert.Equal([reader, writer], await ContendersAsync(site, "report"));
-        });
-
-    [Fact]
-    public Task Multilock_waits_for_the_bridged_holder_of_each_lock() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start(Bridged);
-            string[] holders = [await EnterAsync(site, "report-a"), await EnterAsync(site, "report-c")];
-            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(
-                [
-                    new LockMember("other", LockMode.Exclusive),
-                    new LockMember("report-a", LockMode.Exclusive),
-                    new LockMember("report-c", LockMode.Shared),
-                ],
-                s_wait,
-                default
-            );
-
-            foreach (string holder in holders)
-            {
-                await site.PassAsync(TimeSpan.FromSeconds(5));
-                Assert.False(waiting.IsCompleted);
-                await site.Observer.DeleteAsync(holder);
-            }
-
-            LockGrant grant = await TestInstances.GrantedAsync(waiting);
-            Assert.Single(await ContendersAsync(site, "report-c"));
-            Assert.True(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-            Assert.Empty(await ContendersAsync(site, "report-a"));
-            Assert.Empty(await ContendersAsync(site, "report-c"));
         });
 
     [Fact]

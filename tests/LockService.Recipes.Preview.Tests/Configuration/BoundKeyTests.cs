@@ -23,7 +23,7 @@ public sealed class BoundKeyTests
     private static readonly AcquireOptions s_options = new() { Owner = "me", Ttl = s_ttl };
     private static readonly ForceReleaseOptions s_force = new() { Caller = "operator" };
     private static readonly NewConfig s_value = new("1"u8.ToArray(), "text/plain", "me", null);
-    private static readonly string[] s_kinds = ["lock", "delayed lock", "multi-lock", "semaphore", "election", "once", "group"];
+    private static readonly string[] s_kinds = ["lock", "delayed lock", "semaphore", "election", "once", "group"];
 
     [Theory]
     [InlineData("expiry")]
@@ -211,9 +211,6 @@ public sealed class BoundKeyTests
     {
         switch (kind)
         {
-            case "multi-lock":
-                LockMember[] locks = [new("first", LockMode.Exclusive), new(name, LockMode.Exclusive)];
-                return (await TestInstances.GrantedAsync(instance.MultiLocks.AcquireAsync(locks, s_options, default))).LeaseId;
             case "semaphore":
                 var permit = new PermitOptions
                 {
@@ -238,7 +235,6 @@ public sealed class BoundKeyTests
     private static Task<bool> ReleaseAsync(Coordination instance, string kind, string name, string leaseId) =>
         kind switch
         {
-            "multi-lock" => instance.MultiLocks.ReleaseAsync(leaseId, null),
             "semaphore" => instance.Semaphores.ReleaseAsync(name, leaseId, null),
             "election" => instance.Elections.ResignAsync(name, leaseId, null),
             "once" => instance.Once.ReleaseAsync(name, leaseId, null),

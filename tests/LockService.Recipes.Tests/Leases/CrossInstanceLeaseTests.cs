@@ -144,62 +144,6 @@ public sealed class CrossInstanceLeaseTests
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => asking);
         });
 
-    [Fact]
-    public Task Multi_lock_waiter_that_was_removed_from_one_queue_does_not_deadlock_after_it_reconnects() =>
-        Scenario.RunAsync(async site =>
-        {
-            VirtualNetwork network = site.NewNetwork();
-            await using Coordination a = site.StartWithoutUpkeep(network: network);
-            await using Coordination b = site.StartWithoutUpkeep();
-            await using Coordination c = site.StartWithoutUpkeep();
-            LockMember[] locks = [.. Enumerable.Range(0, 8).Select(i => new LockMember($"l{i}", LockMode.Exclusive))];
-            LockGrant last = await TestInstances.GrantedAsync(b.Locks.AcquireAsync("l7", s_try, default));
-            Task<AcquireResult> first = a.MultiLocks.AcquireAsync(locks, s_wait, default);
-            await site.PassAsync(s_second);
-            Task<AcquireResult> second = c.MultiLocks.AcquireAsync(locks, s_wait, default);
-            await site.PassAsync(s_second);
-            await DisconnectAsync(site, network, TimeSpan.FromSeconds(20));
-
-            await b.Locks.ReleaseAsync("l7", last.LeaseId);
-            await site.PassAsync(20 * s_second);
-
-            Assert.True(second.IsCompleted, "The requests have deadlocked.");
-            await c.MultiLocks.ReleaseAsync((await TestInstances.GrantedAsync(second)).LeaseId, null);
-            await Record.ExceptionAsync(() => first);
-        });
-
-    [Fact]
-    public Task Retry_does_not_inherit_the_position_of_a_multi_lock_waiter_that_is_missing_from_one_queue() =>
-        Scenario.RunAsync(async site =>
-        {
-            VirtualNetwork network = site.NewNetwork();
-            (Coordination dying, Coordination other) = (site.Start(network: network), site.Start());
-            LockMember[] locks = [new("a", LockMode.Exclusive), new("b", LockMode.Exclusive)];
-            LockGrant held = await TestInstances.GrantedAsync(other.MultiLocks.AcquireAsync(locks, s_try, default));
-            using var hangUp = new CancellationTokenSource();
-            Task original = dying.MultiLocks.AcquireAsync(locks, s_wait with { Key = TestKeys.Request("k") }, hangUp.Token);
-            await site.PassAsync(s_second);
-            Task<AcquireResult> second = other.MultiLocks.AcquireAsync(locks, s_wait, default);
-            await hangUp.CancelAsync();
-            await site.PassAsync(s_second);
-            network.Refuse(TimeSpan.FromMinutes(1));
-            network.Cut();
-            LeaseStore store = other.Get<LeaseStore>();
-            await store.ChangeOneAsync(
-                store.Of(LeaseKind.Lock)["b"],
-                document => document.Leave(document.Waiters[0].Node),
-                other.Get<CommitPipelines>().NewDeadline()
-            );
-
-            Task<AcquireResult> retry = other.MultiLocks.AcquireAsync(locks, s_wait with { Key = TestKeys.Request("k") }, default);
-            await site.PassAsync(s_second);
-            await other.MultiLocks.ReleaseAsync(held.LeaseId, null);
-
-            await other.MultiLocks.ReleaseAsync((await TestInstances.GrantedAsync(second)).LeaseId, null);
-            await TestInstances.GrantedAsync(retry);
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => original);
-        });
-
     /// <summary>Starts an instance, lets it create the znodes that a first request needs, and then slows its network down.</summary>
     private static async Task<Coordination> StartSlowAsync(VirtualSite site, VirtualNetwork network)
     {

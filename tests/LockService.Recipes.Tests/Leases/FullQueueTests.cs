@@ -45,22 +45,6 @@ public sealed class FullQueueTests
         });
 
     [Fact]
-    public Task Multi_lock_request_is_rejected_and_joins_no_queue_if_one_queue_is_full() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start();
-            await FillAsync(site, instance, Capacity);
-
-            var rejection = await Assert.ThrowsAsync<TooManyWaitersException>(() =>
-                instance.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "l"), Options(1000), default)
-            );
-
-            Assert.Contains("'l'", rejection.Message, StringComparison.Ordinal);
-            Assert.Empty(await site.Observer.ContendersAsync("a"));
-            Assert.Equal(Capacity, (await site.Observer.QueueAsync("l")).Waiters.Length);
-        });
-
-    [Fact]
     public Task Request_that_does_not_wait_gets_a_held_result_from_a_full_queue() =>
         Scenario.RunAsync(async site =>
         {
@@ -69,7 +53,7 @@ public sealed class FullQueueTests
 
             AcquireResult result = await instance.Locks.AcquireAsync("l", Options(1000) with { Wait = TimeSpan.Zero }, default);
 
-            Assert.Equal(Capacity, Assert.IsType<AcquireResult.Held>(result).States[0].QueueLength);
+            Assert.Equal(Capacity, Assert.IsType<AcquireResult.Held>(result).State.QueueLength);
         });
 
     [Fact]

@@ -25,9 +25,9 @@ public sealed class InvariantTests
             };
 
             await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                store.ChangeOneAsync(
+                store.ChangeAsync(
                     store.Of(LeaseKind.Lock)["l"],
-                    document => document with { Holders = [.. document.Holders, Holder.Of(second, members: null)] },
+                    document => document with { Holders = [.. document.Holders, Holder.Of(second)] },
                     instance.Get<CommitPipelines>().NewDeadline()
                 )
             );

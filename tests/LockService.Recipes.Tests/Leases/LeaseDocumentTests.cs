@@ -36,22 +36,6 @@ public sealed class LeaseDocumentTests
     public void Invariants_hold_in_every_event_order_without_state_pruning(int a, int b, int c) => CheckEveryOrder(a, b, c, explored: null);
 
     [Fact]
-    public void Multilock_waiter_at_the_front_reserves_the_lock_against_later_requests()
-    {
-        LeaseDocument document = LeaseDocument
-            .Empty.Enter(Newcomer("joint", 0) with { MustClaim = true })
-            .Advance()
-            .Enter(Newcomer("late", -1))
-            .Advance();
-
-        Assert.Empty(document.Holders);
-        Assert.True(document.IsReadyFor("joint"));
-        Assert.False(document.IsReadyFor("late"));
-        Assert.Equal("joint", Assert.Single(document.Take("joint").Advance().Holders).Node);
-        Assert.Equal("late", Assert.Single(document.Leave("joint").Advance().Holders).Node);
-    }
-
-    [Fact]
     public void Lock_delay_blocks_grants_until_it_ends()
     {
         var delay = new Holder("delay-1", "old", LockMode.Exclusive) { IsDelay = true };

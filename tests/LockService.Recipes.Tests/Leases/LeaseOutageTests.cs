@@ -111,36 +111,32 @@ public sealed class LeaseOutageTests
 
     /// <summary>The first instance's session expires after 10 s, and the instance returns after 20 s.</summary>
     [Theory]
-    [InlineData(1, 2, 1)]
-    [InlineData(2, 2, 1)]
-    [InlineData(1, 8, 40)]
-    [InlineData(2, 8, 40)]
-    [InlineData(1, 16, 1)]
-    [InlineData(2, 16, 1)]
-    public Task Retry_takes_over_the_position_of_a_waiter_at_a_silent_instance(int lockCount, int retriesAfter, int thenWaits) =>
+    [InlineData(2, 1)]
+    [InlineData(8, 40)]
+    [InlineData(16, 1)]
+    public Task Retry_takes_over_the_position_of_a_waiter_at_a_silent_instance(int retriesAfter, int thenWaits) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination silent, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockMember[] locks = [.. "ab"[..lockCount].Select(name => new LockMember($"{name}", LockMode.Exclusive))];
-            LockGrant held = await TestInstances.GrantedAsync(healthy.MultiLocks.AcquireAsync(locks, s_wait, default));
+            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
             using var hangUp = new CancellationTokenSource();
-            Task original = Record.ExceptionAsync(() => silent.MultiLocks.AcquireAsync(locks, Keyed(), hangUp.Token)).AsTask();
+            Task original = Record.ExceptionAsync(() => silent.Locks.AcquireAsync("a", Keyed(), hangUp.Token)).AsTask();
             await site.PassAsync(s_second);
-            Task<AcquireResult> next = healthy.MultiLocks.AcquireAsync(locks, s_wait, default);
+            Task<AcquireResult> next = healthy.Locks.AcquireAsync("a", s_wait, default);
             network.Stall(20 * s_second);
             await site.PassAsync(retriesAfter * s_second);
 
             await hangUp.CancelAsync();
-            Task<AcquireResult> retry = healthy.MultiLocks.AcquireAsync(locks, Keyed(), default);
+            Task<AcquireResult> retry = healthy.Locks.AcquireAsync("a", Keyed(), default);
             await site.PassAsync(thenWaits * s_second);
-            await healthy.MultiLocks.ReleaseAsync(held.LeaseId, null);
+            await healthy.Locks.ReleaseAsync("a", held.LeaseId, null);
             await site.PassAsync(s_second);
 
             Assert.True(retry.IsCompleted);
             await site.PassAsync(40 * s_second);
             await original;
-            Assert.True(await healthy.MultiLocks.ReleaseAsync((await TestInstances.GrantedAsync(retry)).LeaseId, null));
+            Assert.True(await healthy.Locks.ReleaseAsync("a", (await TestInstances.GrantedAsync(retry)).LeaseId, null));
             await TestInstances.GrantedAsync(next);
         });
 
@@ -214,21 +210,19 @@ public sealed class LeaseOutageTests
         });
 
     [Theory]
-    [InlineData(1, 15)]
-    [InlineData(2, 15)]
-    [InlineData(2, 1)]
-    public Task Keyed_waiter_of_a_dead_instance_is_skipped_and_then_removed(int lockCount, int releasesAfter) =>
+    [InlineData(15)]
+    [InlineData(1)]
+    public Task Keyed_waiter_of_a_dead_instance_is_skipped_and_then_removed(int releasesAfter) =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
             (Coordination dead, Coordination healthy) = (site.Start(network: network), site.Start());
-            LockMember[] locks = [.. "ab"[..lockCount].Select(name => new LockMember($"{name}", LockMode.Exclusive))];
-            LockGrant held = await TestInstances.GrantedAsync(healthy.MultiLocks.AcquireAsync(locks, s_wait, default));
-            Task original = Record.ExceptionAsync(() => dead.MultiLocks.AcquireAsync(locks, Keyed(), default)).AsTask();
+            LockGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_wait, default));
+            Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await site.PassAsync(s_second);
             Disconnect(network, 600 * s_second);
             await site.PassAsync(releasesAfter * s_second);
-            await healthy.MultiLocks.ReleaseAsync(held.LeaseId, null);
+            await healthy.Locks.ReleaseAsync("a", held.LeaseId, null);
 
             LockGrant next = await TestInstances.GrantedAsync(
                 healthy.Locks.AcquireAsync("a", s_wait with { Wait = 15 * s_second }, default)
@@ -237,7 +231,6 @@ public sealed class LeaseOutageTests
 
             await Task.WhenAll(original, site.PassAsync(30 * s_second));
             Assert.Null(await site.Observer.GetDataAsync("/lockservice/locks/a"));
-            Assert.Null(await site.Observer.GetDataAsync("/lockservice/locks/b"));
         });
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             var refused = Assert.IsType<AcquireResult.Held>(await other.AcquireAsync("report", s_try, default));
             LockState state = await locks.GetAsync("report", default);
 
-            Assert.Empty(refused.States[0].Holders);
+            Assert.Empty(refused.State.Holders);
             Assert.InRange(refused.RetryAfter, TimeSpan.FromMilliseconds(1), s_delay);
             Assert.Empty(state.Holders);
             Assert.InRange(state.Closed!.Value, s_delay - TimeSpan.FromMilliseconds(50), s_delay);

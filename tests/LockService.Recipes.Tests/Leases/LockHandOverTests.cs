@@ -84,7 +84,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         var refused = Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try, default));
 
-        Assert.Equal(second.FencingToken, Assert.Single(refused.States[0].Holders).FencingToken);
+        Assert.Equal(second.FencingToken, Assert.Single(refused.State.Holders).FencingToken);
     }
 
     [Fact]
@@ -242,8 +242,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
                     new LeaseRequest(
                         instance.Get<InstanceLifetime>(),
                         instance.Get<TimeProvider>(),
-                        [instance.Get<LeaseStore>().Of(LeaseKind.Lock)[name]],
-                        [LockMode.Exclusive],
+                        instance.Get<LeaseStore>().Of(LeaseKind.Lock)[name],
                         options,
                         Used(key),
                         arrivedAt: TimeProvider.System.GetTimestamp()

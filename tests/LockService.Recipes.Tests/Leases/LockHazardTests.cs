@@ -118,7 +118,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         );
 
         await Eventually.CompletesAsync("the fault struck", struck);
-        Assert.Single(Assert.IsType<AcquireResult.Held>(result).States[0].Holders);
+        Assert.Single(Assert.IsType<AcquireResult.Held>(result).State.Holders);
     }
 
     [Fact]

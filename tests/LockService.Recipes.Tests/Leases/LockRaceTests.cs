@@ -14,6 +14,7 @@ using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Testing;
+using LockService.Store.Transactions;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
@@ -25,17 +26,17 @@ public sealed class LockRaceTests
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(10) };
 
     [Fact]
-    public Task Attempt_to_expire_a_multilock_lease_that_was_just_renewed_fails_promptly() =>
+    public Task Attempt_to_expire_a_lease_that_was_just_renewed_fails_promptly() =>
         Scenario.RunAsync(async site =>
         {
             await using Coordination observing = site.StartWithoutUpkeep();
             Coordination renewing = site.Start();
-            LockGrant grant = await MultiLockTests.GrantedAsync(
-                renewing.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_try, default)
+            LockGrant grant = await TestInstances.GrantedAsync(
+                renewing.Locks.AcquireAsync("b", s_try, default)
             );
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
             SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
-            Assert.NotNull(await renewing.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, null, default));
             TimeSpan began = site.Now;
 
             Assert.False(
@@ -50,20 +51,20 @@ public sealed class LockRaceTests
             );
 
             Assert.InRange(site.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
-            Assert.NotNull(await renewing.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+            Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, null, default));
         });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Multilock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(
+    public Task Lock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(
         bool inTransaction
     ) =>
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start();
             string lease = (
-                await MultiLockTests.GrantedAsync(instance.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_try, default))
+                await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))
             ).LeaseId;
             await instance.Configuration.PutAsync("k", TestTransactions.Value("0") with { LeaseId = lease }, StateCondition.None, null);
             string ended = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("c", s_try, default))).LeaseId;
@@ -85,7 +86,7 @@ public sealed class LockRaceTests
             }
             else
             {
-                Assert.True(await instance.MultiLocks.ReleaseAsync(lease, null));
+                Assert.True(await instance.Locks.ReleaseAsync("b", lease, null));
             }
 
             Assert.Empty((await instance.Locks.GetAsync("b", default)).Holders);
@@ -152,13 +153,17 @@ public sealed class LockRaceTests
 
             LeaseStore leases = stale.Get<LeaseStore>();
             var ownersSeen = new List<string>();
-            await leases.ChangeAsync(
-                [leases.Of(LeaseKind.Lock)["read"], leases.Of(LeaseKind.Lock)["written"]],
-                documents =>
+            var read = leases.Of(LeaseKind.Lock).Documents.Enlist("read");
+            var written = leases.Of(LeaseKind.Lock).Documents.Enlist("written");
+            await stale.Get<TransactionRunner>().RunAsync(
+                [read, written],
+                () =>
                 {
-                    ownersSeen.Add(documents[0].Holders[0].Owner);
-                    return [documents[0], documents[1] with { Account = "other" }];
+                    ownersSeen.Add(read.Current.Content!.Holders[0].Owner);
+                    read.Apply(current => new(false, current.Content, true));
+                    return written.Apply(current => new(true, current.Content! with { Account = "other" }, true)).IsEffective;
                 },
+                _ => { },
                 stale.Get<CommitPipelines>().NewDeadline()
             );
 
@@ -180,27 +185,6 @@ public sealed class LockRaceTests
             Assert.Null(await stale.Locks.RenewAsync("l", grant.LeaseId, null, null, default));
 
             site.AssertTook(sent, 4 * far.Latency);
-        });
-
-    [Fact]
-    public Task Multilock_waiter_removed_from_one_queue_rejoins_it_and_is_granted() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination holding = site.Start();
-            await using Coordination waiting = site.StartWithoutUpkeep();
-            LockGrant a = await TestInstances.GrantedAsync(holding.Locks.AcquireAsync("a", s_try, default));
-            LockGrant b = await TestInstances.GrantedAsync(holding.Locks.AcquireAsync("b", s_try, default));
-            Task<AcquireResult> both = waiting.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_wait, default);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-            LeaseDocument document = await site.Observer.QueueAsync("a");
-            await site.Observer.SetDataAsync("/lockservice/locks/a", (document with { Waiters = [] }).ToBytes(), -1);
-
-            Assert.Single(waiting.Get<LocalWaiters>().All).Notify(WaiterNotification.Offered);
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-
-            Assert.True(await holding.Locks.ReleaseAsync("a", a.LeaseId, null));
-            Assert.True(await holding.Locks.ReleaseAsync("b", b.LeaseId, null));
-            await MultiLockTests.GrantedAsync(both);
         });
 
     [Fact]

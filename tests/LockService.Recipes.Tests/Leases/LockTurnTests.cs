@@ -73,35 +73,6 @@ public sealed class LockTurnTests
         });
 
     [Fact]
-    public Task Multilock_acquire_is_not_starved_by_continuous_handovers_on_another_instance() =>
-        Scenario.RunAsync(async site =>
-        {
-            (Coordination near, Coordination far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(1, LatencyMs)[0]);
-
-            await WhileBusyAsync(site, near, s_wait, async () =>
-            {
-                LockGrant grant = await TestInstances.GrantedAsync(
-                    far.MultiLocks.AcquireAsync(Both(LockMode.Exclusive), s_briefly, default)
-                );
-                Assert.True(await far.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-            });
-        });
-
-    [Fact]
-    public Task Multilock_release_is_not_starved_by_continuous_readers_on_another_instance() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination[] instances = site.StartDistant(2, LatencyMs);
-            LockGrant grant = await TestInstances.GrantedAsync(
-                instances[1].MultiLocks.AcquireAsync(Both(LockMode.Shared), s_briefly, default)
-            );
-
-            await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
-                Assert.True(await instances[1].MultiLocks.ReleaseAsync(grant.LeaseId, null))
-            );
-        });
-
-    [Fact]
     public Task Release_in_a_transaction_is_not_starved_by_continuous_readers_on_another_instance() =>
         Scenario.RunAsync(async site =>
         {
@@ -116,8 +87,6 @@ public sealed class LockTurnTests
                 )
             );
         });
-
-    private static LockMember[] Both(LockMode mode) => [new("a", mode), new("b", mode)];
 
     /// <summary>Runs an action while eight clients of one instance acquire and release the lock continuously.</summary>
     private static async Task WhileBusyAsync(VirtualSite site, Coordination instance, AcquireOptions options, Func<Task> act)

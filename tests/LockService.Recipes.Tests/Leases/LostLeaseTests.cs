@@ -71,39 +71,6 @@ public sealed class LostLeaseTests
             Assert.InRange(await SecondsUntilGrantedAsync(site, site.Start(), "x"), 30, 32);
         });
 
-    [Fact]
-    public Task Multi_lock_keeps_all_its_locks_for_a_ttl_if_the_znode_with_the_ttl_is_lost() =>
-        Scenario.RunAsync(async site =>
-        {
-            await using (Coordination granting = site.StartWithoutUpkeep())
-            {
-                await AcquireBothAsync(granting);
-            }
-
-            await LoseAsync(site, "a");
-
-            Assert.InRange(await SecondsUntilGrantedAsync(site, site.Start(), "b"), 30, 45);
-        });
-
-    [Fact]
-    public Task Multi_lock_keeps_a_lock_whose_znode_is_lost_for_as_long_as_it_is_renewed() =>
-        Scenario.RunAsync(async site =>
-        {
-            await using Coordination granting = site.StartWithoutUpkeep();
-            LockGrant grant = await AcquireBothAsync(granting);
-            await LoseAsync(site, "b");
-            Task<AcquireResult> waiting = site.Start().Locks.AcquireAsync("b", s_waiter, default);
-            for (int renewal = 0; renewal < 10; renewal++)
-            {
-                await site.PassAsync(s_ttl / 3);
-                Assert.NotNull(await granting.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
-            }
-
-            Assert.False(waiting.IsCompleted);
-            Assert.True(await granting.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-            Assert.IsType<AcquireResult.Granted>(await waiting);
-        });
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -268,26 +235,6 @@ public sealed class LostLeaseTests
             Assert.IsNotType<CampaignResult.Elected>(await elections.CampaignAsync("x", new() { Candidate = "third" }, default));
             Assert.IsType<CampaignResult.Elected>(await next);
         });
-
-    [Fact]
-    public Task Multi_lock_keeps_its_raised_ttl_if_all_its_znodes_and_their_replacement_are_lost() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start();
-            LockGrant grant = await AcquireBothAsync(instance);
-            await instance.MultiLocks.RenewAsync(grant.LeaseId, 3 * s_ttl, null, default);
-            await LoseAsync(site, "a");
-            await LoseAsync(site, "b");
-            await RepairAsync(instance, "a");
-            await LoseAsync(site, "a");
-
-            Assert.InRange(await SecondsUntilGrantedAsync(site, site.Start(), "b"), 90, 110);
-        });
-
-    private static Task<LockGrant> AcquireBothAsync(Coordination instance) =>
-        TestInstances.GrantedAsync(
-            instance.MultiLocks.AcquireAsync([new("a", LockMode.Exclusive), new("b", LockMode.Exclusive)], s_holder, default)
-        );
 
     private static Task RepairAsync(Coordination instance, string name = "x") =>
         instance.Get<LeaseRepair>().RepairAsync($"/lockservice/locks/{name}", instance.Get<CommitPipelines>().NewDeadline());

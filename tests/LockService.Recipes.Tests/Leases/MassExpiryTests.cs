@@ -48,7 +48,6 @@ public sealed class MassExpiryTests
                 ("early waiter", before, () => IsGrantedAsync(probing.Locks.AcquireAsync("early", s_wait, default))),
                 ("late waiter", during, () => IsGrantedAsync(probing.Locks.AcquireAsync("late", s_wait, default))),
                 ("try-acquire", during, () => IsGrantedAsync(probing.Locks.AcquireAsync("tried", s_try, default))),
-                ("secondary lock", before, () => IsGrantedAsync(probing.Locks.AcquireAsync("multi-b", s_wait, default))),
                 ("lock delay", before, () => IsGrantedAsync(probing.Locks.AcquireAsync("delayed", s_wait, default))),
                 ("lock state", during, async () => (await probing.Locks.GetAsync("read", default)).Holders.Count == 0),
                 ("token", during, async () => !await probing.Locks.VerifyAsync("verified", verified.FencingToken, default)),
@@ -146,8 +145,6 @@ public sealed class MassExpiryTests
         }
 
         await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("delayed", s_dead with { LockDelay = s_second / 20 }, default));
-        LockMember[] locks = [new("multi-a", LockMode.Exclusive), new("multi-b", LockMode.Exclusive)];
-        await TestInstances.GrantedAsync(instance.MultiLocks.AcquireAsync(locks, s_dead, default));
         Assert.IsType<PermitResult.Granted>(await instance.Semaphores.AcquireAsync("s", Permit(s_dead), default));
         Assert.IsType<CampaignResult.Elected>(await instance.Elections.CampaignAsync("e", Candidate(s_dead), default));
         Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("o", s_dead, default));

@@ -42,7 +42,7 @@ public sealed class MinHoldTests
             LockState state = await locks.GetAsync("report", default);
             LockGrant next = await TestInstances.GrantedAsync(other.AcquireAsync("report", s_wait, default));
 
-            Assert.Empty(refused.States[0].Holders);
+            Assert.Empty(refused.State.Holders);
             Assert.Empty(state.Holders);
             Assert.Equal("first", state.LastOwner);
             Assert.InRange(state.Closed!.Value, s_rest - s_apart, s_rest + s_apart);

@@ -8,48 +8,13 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>Pages and the limits on one write, combined with multi-lock requests, latency, lost znodes and a restore.</summary>
+/// <summary>Pages and the limits on one write, combined with latency, lost znodes and a restore.</summary>
 public sealed class PagedQueueTests
 {
     private const string Root = "/lockservice";
 
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly AcquireOptions s_try = new() { Owner = "try", Ttl = TimeSpan.FromMinutes(10) };
-
-    [Fact]
-    public Task Shared_lock_stays_available_while_more_multi_lock_requests_wait_than_get_an_offer() =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start();
-            await CrowdAtTableAsync(site, instance);
-
-            Assert.IsNotType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("db", s_try, default));
-            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("db", s_try with { Mode = LockMode.Shared }, default));
-            await TestInstances.GrantedAsync(AcquireTableAsync(instance, "free", s_try));
-
-            // A request beyond the limit on offers must not overtake an exclusive waiter.
-            _ = instance.Locks.AcquireAsync("db", Waiting(1000), default);
-            await site.PassAsync(s_second);
-            Assert.IsNotType<AcquireResult.Granted>(await AcquireTableAsync(instance, "other", s_try));
-        });
-
-    [Theory]
-    [InlineData("db")]
-    [InlineData("quiet")]
-    public Task Multi_lock_request_beyond_the_limit_on_offers_is_granted_when_its_last_lock_is_released(string name) =>
-        Scenario.RunAsync(async site =>
-        {
-            Coordination instance = site.Start();
-            LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_try, default));
-            await CrowdAtTableAsync(site, instance);
-            Task<AcquireResult> last = AcquireTableAsync(instance, "quiet", Waiting(1000));
-            await site.PassAsync(2 * s_second);
-            Assert.False(last.IsCompleted);
-
-            await instance.Locks.ReleaseAsync(name, held.LeaseId);
-
-            await TestInstances.GrantedAsync(last.WaitAsync(15 * s_second, site.Clock));
-        });
 
     [Fact]
     public Task Distant_instance_lists_many_locks_with_pages_within_the_deadline() =>
@@ -84,7 +49,7 @@ public sealed class PagedQueueTests
             VirtualNetwork network = site.NewNetwork();
             Coordination old = site.Start(WithSmallPages, network);
             await ShareAsync(old, holders: 40);
-            await TestInstances.GrantedAsync(AcquireTableAsync(old, "table", s_try));
+            await TestInstances.GrantedAsync(old.Locks.AcquireAsync("table", s_try, default));
             _ = Enumerable.Range(0, 400).Select(i => old.Locks.AcquireAsync("l", Waiting(i), default)).ToList();
             await site.PassAsync(s_second);
             network.Refuse(TimeSpan.FromHours(1));
@@ -145,16 +110,6 @@ public sealed class PagedQueueTests
                 }
             }
         });
-
-    private static async Task CrowdAtTableAsync(VirtualSite site, Coordination instance)
-    {
-        await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("hot", s_try, default));
-        _ = Enumerable.Range(0, LeaseDocument.MaxGrants + 5).Select(i => AcquireTableAsync(instance, "hot", Waiting(i))).ToList();
-        await site.PassAsync(s_second);
-    }
-
-    private static Task<AcquireResult> AcquireTableAsync(Coordination instance, string table, AcquireOptions options) =>
-        instance.MultiLocks.AcquireAsync([new("db", LockMode.Shared), new(table, LockMode.Exclusive)], options, default);
 
     private static async Task ShareAsync(Coordination instance, int holders)
     {

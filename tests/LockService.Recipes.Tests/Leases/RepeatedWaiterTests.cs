@@ -74,16 +74,15 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Multilock_retry_keeps_its_position_in_both_queues_while_the_first_attempt_is_still_waiting() =>
+    public Task Retry_keeps_its_position_while_the_first_attempt_is_still_waiting() =>
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
             LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
             using var connection = new CancellationTokenSource();
-            _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
+            _ = first.Locks.AcquireAsync("b", Keyed("ann"), connection.Token);
             await site.PassAsync(s_second);
-            Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(
-                MultiLockTests.Locks("a", "b"),
+            Task<AcquireResult> behind = second.Locks.AcquireAsync("b",
                 s_wait with
                 {
                     Owner = "bob",
@@ -91,7 +90,7 @@ public sealed class RepeatedWaiterTests
                 default
             );
             await site.PassAsync(s_second);
-            Task<AcquireResult> again = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            Task<AcquireResult> again = second.Locks.AcquireAsync("b", Keyed("ann"), default);
             await site.PassAsync(s_second);
             await connection.CancelAsync();
             await site.PassAsync(15 * s_second);
@@ -104,14 +103,14 @@ public sealed class RepeatedWaiterTests
         });
 
     [Fact]
-    public Task Concurrent_multilock_requests_with_one_key_receive_the_same_lease() =>
+    public Task Concurrent_requests_with_one_key_receive_the_same_lease() =>
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
             LockGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
-            Task<AcquireResult> one = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            Task<AcquireResult> one = first.Locks.AcquireAsync("b", Keyed("ann"), default);
             await site.PassAsync(s_second);
-            Task<AcquireResult> other = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            Task<AcquireResult> other = second.Locks.AcquireAsync("b", Keyed("ann"), default);
             await site.PassAsync(s_second);
 
             await second.Locks.ReleaseAsync("b", held.LeaseId);
@@ -119,40 +118,6 @@ public sealed class RepeatedWaiterTests
 
             Assert.True(one.IsCompleted && other.IsCompleted);
             Assert.Equal((await TestInstances.GrantedAsync(one)).LeaseId, (await TestInstances.GrantedAsync(other)).LeaseId);
-        });
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task Idempotency_key_reused_for_different_locks_does_not_block_other_waiters(bool isNoticedBefore) =>
-        Scenario.RunAsync(async site =>
-        {
-            (Coordination first, Coordination second) = (site.Start(), site.Start());
-            LockGrant held = await TestInstances.GrantedAsync(
-                second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b", "c"), s_wait, default)
-            );
-            using var connection = new CancellationTokenSource();
-            _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
-            await site.PassAsync(s_second);
-            Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(
-                MultiLockTests.Locks("b", "c"),
-                s_wait with
-                {
-                    Owner = "bob",
-                },
-                default
-            );
-            await (isNoticedBefore ? connection.CancelAsync() : Task.CompletedTask);
-            await site.PassAsync(s_second);
-            _ = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("b", "c"), Keyed("ann", body: 1), default);
-            await site.PassAsync(s_second);
-            await connection.CancelAsync();
-            await site.PassAsync(s_second);
-
-            await second.MultiLocks.ReleaseAsync(held.LeaseId, null);
-            await site.PassAsync(120 * s_second);
-
-            Assert.True(behind.IsCompletedSuccessfully);
         });
 
     [Fact]

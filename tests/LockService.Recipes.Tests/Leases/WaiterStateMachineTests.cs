@@ -202,22 +202,15 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             [
                 .. shared,
                 .. Unchanged(
-                    WaiterEvent.Offered,
                     WaiterEvent.Failed,
                     WaiterEvent.Disconnected,
                     WaiterEvent.LivenessChanged,
                     WaiterEvent.CheckDue
                 ),
             ],
-            WaiterState.Claiming when !holds => WithFailures([
-                .. granted,
-                (WaiterEvent.Enqueued, isQueued ? stored : Stored.Waiting),
-                (WaiterEvent.Contended, stored),
-                (WaiterEvent.Dropped, left),
-            ]),
             WaiterState.Withdrawing when !holds => WithFailures([(isQueued ? WaiterEvent.Completed : WaiterEvent.Dropped, left)]),
             WaiterState.Suspending when !holds => WithFailures([(WaiterEvent.Completed, paused)]),
-            WaiterState.Claiming or WaiterState.Withdrawing or WaiterState.Suspending => WithFailures(granted),
+            WaiterState.Withdrawing or WaiterState.Suspending => WithFailures(granted),
             WaiterState.Delivering => WithFailures([(WaiterEvent.Completed, stored)]),
             WaiterState.AwaitingRetry => shared,
 

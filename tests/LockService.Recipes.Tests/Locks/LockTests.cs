@@ -55,8 +55,8 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
 
         var refused = Assert.IsType<AcquireResult.Held>(await two.AcquireAsync("report", s_try with { Owner = "other" }, default));
 
-        Assert.Equal(held.FencingToken, Assert.Single(refused.States[0].Holders).FencingToken);
-        Assert.Equal(0, refused.States[0].QueueLength);
+        Assert.Equal(held.FencingToken, Assert.Single(refused.State.Holders).FencingToken);
+        Assert.Equal(0, refused.State.QueueLength);
         Assert.InRange(refused.RetryAfter, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
         Assert.Single(await _instances.ContendersAsync("report"));
     }

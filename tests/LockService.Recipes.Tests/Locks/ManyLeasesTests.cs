@@ -15,7 +15,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
 {
     private static readonly TimeSpan s_long = TimeSpan.FromMinutes(1);
     private static readonly AcquireOptions s_try = new() { Owner = "me", Ttl = s_long };
-    private static readonly string[] s_names = ["a", "b", "c"];
+    private static readonly string[] s_names = ["a", "b"];
 
     [Fact]
     public async Task Batch_renewal_renews_every_kind_of_lease_and_reports_the_lost_ones()
@@ -24,22 +24,22 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string gone = await LockAsync(one, "gone");
         await one.Locks.ReleaseAsync("gone", gone);
-        string single = await LockAsync(one, "a");
-        string several = (
+        string exclusive = await LockAsync(one, "a");
+        string shared = (
             await TestInstances.GrantedAsync(
-                one.MultiLocks.AcquireAsync([new LockMember("b", LockMode.Shared), new LockMember("c", LockMode.Exclusive)], s_try, default)
+                one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared }, default)
             )
         ).LeaseId;
         string lead = (await TestElections.ElectedAsync(one.Elections.CampaignAsync("e", TestElections.Candidate("x"), default))).LeaseId;
 
         RenewedLeases renewed = await two.ManyLeases.RenewAsync(
-            [lead, gone, several, "nonsense", single, lead, gone],
+            [lead, gone, shared, "nonsense", exclusive, lead, gone],
             TimeSpan.FromMinutes(5),
             null,
             default
         );
 
-        Assert.Equal([lead, several, single], renewed.Renewed.Select(lease => lease.LeaseId));
+        Assert.Equal([lead, shared, exclusive], renewed.Renewed.Select(lease => lease.LeaseId));
         Assert.All(renewed.Renewed, lease => Assert.Equal(TimeSpan.FromMinutes(5), lease.Ttl));
         Assert.Equal([gone, "nonsense"], renewed.Lost);
         foreach (string lease in renewed.Renewed.Select(lease => lease.LeaseId))
@@ -53,12 +53,10 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        string single = await LockAsync(one, "a");
-        string several = (
+        string exclusive = await LockAsync(one, "a");
+        string shared = (
             await TestInstances.GrantedAsync(
-                one.MultiLocks.AcquireAsync(
-                    [new LockMember("b", LockMode.Exclusive), new LockMember("c", LockMode.Exclusive)],
-                    s_try,
+                one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared },
                     default
                 )
             )
@@ -69,13 +67,13 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
             await Eventually.TrueAsync($"one waits for {name}", async () => (await two.Locks.GetAsync(name, default)).QueueLength == 1);
         }
 
-        ReleasedLeases released = await two.ManyLeases.ReleaseAsync([single, several, single], null);
-        ReleasedLeases again = await one.ManyLeases.ReleaseAsync([single, several], null);
+        ReleasedLeases released = await two.ManyLeases.ReleaseAsync([exclusive, shared, exclusive], null);
+        ReleasedLeases again = await one.ManyLeases.ReleaseAsync([exclusive, shared], null);
 
         Assert.Equal(2, released.Released);
         Assert.Empty(released.Lost);
         Assert.Equal(0, again.Released);
-        Assert.Equal([single, several], again.Lost);
+        Assert.Equal([exclusive, shared], again.Lost);
         await Task.WhenAll(waiting.Select(TestInstances.GrantedAsync));
     }
 

@@ -7,7 +7,7 @@ using Xunit;
 namespace LockService.Recipes.Tests.Locks;
 
 /// <summary>
-/// Multi-lock waiters with an idempotency key whose instance shuts down. Such a waiter is parked: it keeps its queue positions for a short
+/// Waiters with an idempotency key whose instance shuts down. Such a waiter is parked: it keeps its queue position for a short
 /// time, so that the client can retry at another instance.
 /// </summary>
 public sealed class ParkedWaiterTests
@@ -33,7 +33,7 @@ public sealed class ParkedWaiterTests
             _ = AskAsync(staying, "ann");
             await site.PassAsync(15 * s_second);
 
-            Assert.Equal((order, order), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
+            Assert.Equal(order, await WaitersAsync(staying, "a"));
         });
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ParkedWaiterTests
             Assert.Equal("ann", await WaitersAsync(staying, "a"));
             await site.PassAsync(12 * s_second);
 
-            Assert.Equal(("", ""), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
+            Assert.Equal("", await WaitersAsync(staying, "a"));
         });
 
     private static async Task<(Coordination Staying, LockGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualSite site)
@@ -67,8 +67,7 @@ public sealed class ParkedWaiterTests
     }
 
     private static Task<AcquireResult> AskAsync(Coordination instance, string owner) =>
-        instance.MultiLocks.AcquireAsync(
-            [new("a", LockMode.Exclusive), new("b", LockMode.Exclusive)],
+        instance.Locks.AcquireAsync("a",
             s_long with
             {
                 Owner = owner,

@@ -42,7 +42,6 @@ public sealed class AccountShareTests
     [InlineData("lock metadata")]
     [InlineData("minimum holds")]
     [InlineData("lock delays")]
-    [InlineData("multi-locks")]
     [InlineData("waiters")]
     [InlineData("semaphores")]
     [InlineData("election values")]
@@ -317,13 +316,6 @@ public sealed class AccountShareTests
             case "lock delays":
                 await AcquireAsync(instance, name, s_lock with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) });
                 await site.PassAsync(TimeSpan.FromMilliseconds(50));
-                break;
-            case "multi-locks":
-                await instance.MultiLocks.AcquireAsync(
-                    [new($"a{i}", LockMode.Exclusive), new($"b{i}", LockMode.Exclusive)],
-                    s_largeLock,
-                    default
-                );
                 break;
             case "waiters":
                 await AsAsync(null, () => instance.Locks.AcquireAsync($"busy{i / 10}", s_lock, default));

@@ -3,8 +3,7 @@ namespace LockService.Testing.Histories;
 /// <summary>Checks locks against ZooKeeper's transaction log, which is evidence independent of the clients' history.</summary>
 /// <remarks>
 /// In log order, holders must never conflict, no grant may overtake an earlier waiter or go to a dead instance, the lease znodes must match
-/// the holders, two multi-lock requests must be in the same order in all queues, and every grant that a client received must correspond to
-/// a transaction.
+/// the holders, and every grant that a client received must correspond to a transaction.
 /// </remarks>
 public static class LockLogChecker
 {
@@ -35,19 +34,8 @@ public static class LockLogChecker
         var grants = new HashSet<(string Lock, long Token)>();
         int holders = 0;
         int handOvers = 0;
-        var waiting = new Dictionary<string, string[]>();
-        long zxid = 0;
         foreach (QueueStep step in QueueLog.Read(transactions, parent))
         {
-            // A transaction yields one step for each lock, so the queues are consistent only between transactions.
-            violations.AddRange(step.Zxid == zxid ? [] : Inversions(waiting, zxid));
-            zxid = step.Zxid;
-            waiting[step.Name] = [.. step.After.Waiters.Where(waiter => waiter.MustClaim).Select(waiter => waiter.Node)];
-            if (waiting[step.Name].Length < 2)
-            {
-                waiting.Remove(step.Name);
-            }
-
             violations.AddRange(step.Faults());
             foreach (LoggedHolder holder in step.Granted)
             {
@@ -74,13 +62,4 @@ public static class LockLogChecker
             new Dictionary<string, double> { ["grants"] = holders, ["handed over by a release"] = handOvers }
         );
     }
-
-    /// <summary>Finds pairs of locks whose common multi-lock waiters are in different orders, and can therefore deadlock.</summary>
-    private static IEnumerable<string> Inversions(Dictionary<string, string[]> waiting, long zxid) =>
-        from one in waiting
-        from other in waiting
-        where
-            string.CompareOrdinal(one.Key, other.Key) < 0
-            && !one.Value.Intersect(other.Value).SequenceEqual(other.Value.Intersect(one.Value))
-        select $"After transaction {zxid}, multi-lock requests wait in different orders for {one.Key} and {other.Key}.";
 }

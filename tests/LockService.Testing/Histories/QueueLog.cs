@@ -54,17 +54,10 @@ internal static class QueueLog
                 queues[name] = LoggedQueue.Parse(data, pages[name], transaction.Zxid);
             }
 
-            HashSet<string> joined =
-            [
-                .. changed.SelectMany(change =>
-                    queues[change.Key].Waiters.Select(waiter => waiter.Node).Except(change.Value.Waiters.Select(waiter => waiter.Node))
-                ),
-            ];
             foreach ((string name, LoggedQueue before) in changed)
             {
                 yield return new QueueStep(transaction.Zxid, name, before, queues[name], leases.GetValueOrDefault(name, []))
                 {
-                    Joined = joined,
                     Orphans = [.. queues[name].Waiters.Where(waiter => deadInstances.Contains(waiter.Session))],
                     NotifiedDeadWaiters =
                     [
@@ -97,12 +90,6 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
 
     /// <summary>The waiters that are still queued after this transaction although their instance's session has ended.</summary>
     internal IReadOnlyList<LoggedWaiter> Orphans { get; init; } = [];
-
-    /// <summary>
-    /// The waiters that this transaction adds to any queue. A multi-lock request that was missing from one queue goes to the back of its
-    /// other queues too.
-    /// </summary>
-    internal IReadOnlyCollection<string> Joined { get; init; } = [];
 
     /// <summary>The holders that were granted a lease in this transaction.</summary>
     internal IEnumerable<LoggedHolder> Granted =>
@@ -149,9 +136,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     /// Returns the waiters that the new holder wrongly overtook: they were ahead of it, and still wait.
     /// </summary>
     /// <remarks>
-    /// Overtaking is allowed if the waiter is paused, or if both are shared and the waiter is a
-    /// multi-lock request that waits for other locks. A client that retried can have two entries with the same owner; its first position
-    /// counts.
+    /// Only a paused waiter may be overtaken. A client that retried can have two entries with the same owner; its first position counts.
     /// </remarks>
     private IEnumerable<LoggedWaiter> PassedBy(LoggedHolder holder)
     {
@@ -162,10 +147,8 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
             let present = After.Waiters.FirstOrDefault(candidate => candidate.Node == waiter.Node)
             where
                 present is not null
-                && !Joined.Contains(present.Node)
                 && !waiter.IsPaused
                 && !present.IsPaused
-                && !(holder.IsShared && present.Lease.IsShared && present.IsOffered)
             select present;
     }
 }
@@ -253,21 +236,13 @@ internal sealed record LoggedHolder(
 /// <param name="Node">The name that the lease's znode will have.</param>
 /// <param name="Session">The name of the ephemeral znode of the waiter's instance.</param>
 /// <param name="Lease">The requested lease.</param>
-/// <param name="MustClaim">Whether the waiter is a multi-lock request.</param>
-/// <param name="IsOffered">Whether the waiter is first in this queue but still waits for other resources.</param>
 /// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
 internal sealed record LoggedWaiter(
     string Node,
     string Session,
     LoggedLease Lease,
-    bool MustClaim,
-    bool IsOffered,
     bool IsPaused
 );
 
 /// <param name="Owner">The holder's name.</param>
-/// <param name="Mode">1 for a shared lease.</param>
-internal sealed record LoggedLease(string Owner, int Mode)
-{
-    internal bool IsShared => Mode == 1;
-}
+internal sealed record LoggedLease(string Owner);

@@ -58,11 +58,9 @@ public sealed class LockLogCheckerTests
         );
 
     [Fact]
-    public void Shared_request_may_overtake_only_a_shared_waiter_blocked_on_other_locks()
+    public void Shared_request_may_not_overtake_a_shared_waiter()
     {
-        Accepted(new(1, [Queue("", "a+*")]), new(2, [Queue("b+", "a+*"), Begin("b")]));
         Rejected(new(1, [Queue("", "a+")]), new(2, [Queue("b+", "a+"), Begin("b")]));
-        Rejected(new(1, [Queue("", "a*")]), new(2, [Queue("b+", "a*"), Begin("b")]));
     }
 
     [Fact]
@@ -126,8 +124,7 @@ public sealed class LockLogCheckerTests
     /// if it was granted earlier.
     /// </param>
     /// <param name="waiters">
-    /// The waiters. Each is an owner letter, then <c>+</c> if shared, <c>?</c> if paused,
-    /// <c>&amp;</c> for a multi-lock request, and <c>*</c> if it is first here but waits for other locks.
+    /// The waiters. Each is an owner letter, then <c>+</c> if shared, or <c>?</c> if paused.
     /// </param>
     private static LoggedChange Queue(string holders, params string[] waiters) =>
         new(
@@ -140,9 +137,9 @@ public sealed class LockLogCheckerTests
 
     private static string Waiter(string text) =>
         $$"""
-            {"node":"{{text.TrimEnd('+', '?', '&', '*')}}","session":"instance-{{text[0]}}",
+            {"node":"{{text.TrimEnd('+', '?')}}","session":"instance-{{text[0]}}",
              "lease":{"owner":"{{text[0]}}","mode":{{Flag(text, '+')}}},
-             "isPaused":{{Is(text, '?')}},"mustClaim":{{Is(text, '&')}},"isOffered":{{Is(text, '*')}}}
+             "isPaused":{{Is(text, '?')}}}
             """;
 
     private static string Holder(string text) =>

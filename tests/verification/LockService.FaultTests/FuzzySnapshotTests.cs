@@ -29,7 +29,7 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
     public async Task Held_locks_stay_held_after_a_restart_from_a_fuzzy_snapshot()
     {
         // Create and delete the znodes first, so that the grants below re-create them.
-        string[] locks = ["alone", "joined", "handed", "both-a", "both-b"];
+        string[] locks = ["alone", "joined", "handed"];
         foreach (string name in locks)
         {
             await ReleaseAsync(name, await AcquireAsync(name));
@@ -43,10 +43,6 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
         await WaitersAsync("handed", 1);
         await ReleaseAsync("handed", first);
         await second;
-        await PostAsync(
-            "/v1/multilocks/acquire",
-            new { locks = new[] { new { name = "both-a" }, new { name = "both-b" } }, ttlMs = 600_000 }
-        );
         await AcquireAsync("joined", mode: "shared");
         await AcquireAsync("joined", mode: "shared");
 

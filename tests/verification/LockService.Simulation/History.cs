@@ -78,8 +78,8 @@ internal sealed class History
     private IWorkload NewWorkload(WorkloadKind kind) =>
         kind switch
         {
-            WorkloadKind.Locks => new LeaseWorkload(_cluster, LeaseKind.Single),
-            WorkloadKind.MultiLocks => new LeaseWorkload(_cluster, LeaseKind.Several),
+            WorkloadKind.Locks => new LeaseWorkload(_cluster, LeaseKind.Locks),
+            WorkloadKind.Jobs => new LeaseWorkload(_cluster, LeaseKind.Jobs),
             WorkloadKind.Elections => new LeaseWorkload(_cluster, LeaseKind.Lead),
             WorkloadKind.Semaphores => new LeaseWorkload(_cluster, LeaseKind.Permits),
             WorkloadKind.Counters => new CounterWorkload(_cluster),

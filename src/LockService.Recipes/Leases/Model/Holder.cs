@@ -29,11 +29,8 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     /// </summary>
     public long TtlMs { get; init; }
 
-    /// <summary>A copy of <see cref="LeaseRecord.DelayMs"/>, for <see cref="ToReplacement"/>.</summary>
+    /// <summary>A copy of <see cref="LeaseRecord.DelayMs"/>, from which the write that ends the lease builds the lock delay.</summary>
     public long DelayMs { get; init; }
-
-    /// <summary>A copy of <see cref="LeaseRecord.Primary"/>, in case the znode is lost.</summary>
-    public string? Primary { get; init; }
 
     /// <summary>
     /// Whether this entry only keeps the lock unavailable, instead of being a client's lease. Such a delay follows an expired or revoked
@@ -53,10 +50,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     /// </summary>
     public long HeldFrom { get; init; }
 
-    /// <summary>
-    /// The quota account that pays for the znode of the delay, should the lease be released before its minimum hold time. Null if the lease
-    /// has no minimum hold time.
-    /// </summary>
+    /// <summary>The quota account that pays for the delay after the lease. Null without a lock delay or a minimum hold time.</summary>
     public string? Account { get; init; }
 
     /// <summary>The waiter to which the pending write grants this lease; null for an existing holder.</summary>
@@ -75,8 +69,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     [JsonIgnore]
     internal int Bytes =>
         (MinHoldMs > 0 || DelayMs > 0 ? 170 : 100)
-        + StoredJson.SizeOf(Owner)
-        + StoredJson.SizeOf(Primary);
+        + StoredJson.SizeOf(Owner);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 
@@ -88,40 +81,26 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             Permits = waiter.Lease.Permits,
             TtlMs = waiter.Lease.TtlMs,
             DelayMs = waiter.Lease.DelayMs,
-            Primary = waiter.Lease.Primary,
             MinHoldMs = waiter.Lease.MinHoldMs,
-            Account = waiter.Lease.MinHoldMs > 0 ? waiter.Lease.Account : null,
+            Account = waiter.Lease.MinHoldMs > 0 || waiter.Lease.DelayMs > 0 ? waiter.Lease.Account : null,
             Grant = waiter,
         };
 
     /// <summary>
     /// Builds the delay that replaces this entry after its znode was lost. The time of the last renewal is lost too, so the delay lasts a
-    /// full TTL and then the lease's own lock delay. Its name ends with this entry's name.
+    /// full TTL and then the lease's own lock delay.
     /// </summary>
     internal Holder ToReplacement(string instance)
     {
-        var delay = new Holder(DelayPrefix + Node, Owner, LockMode.Exclusive)
+        var delay = new Holder(NewDelayNode(), Owner, LockMode.Exclusive)
         {
             IsDelay = true,
             TtlMs = Math.Max(TtlMs + DelayMs, 1),
             Permits = Permits,
             Account = Account,
         };
-        return delay with { Record = delay.ToRecord(instance) };
+        return delay with { Record = new LeaseRecord { Owner = Owner, Account = Account, TtlMs = delay.TtlMs, Instance = instance } };
     }
-
-    /// <summary>The content of this entry's znode, as far as the queue knows it.</summary>
-    internal LeaseRecord ToRecord(string instance) =>
-        new()
-        {
-            Owner = Owner,
-            Account = Account,
-            TtlMs = TtlMs,
-            DelayMs = DelayMs,
-            Mode = Mode,
-            Primary = Primary,
-            Instance = instance,
-        };
 }
 
 /// <summary>Describes how a write ends a lease.</summary>
@@ -135,12 +114,6 @@ internal sealed record LeaseEnd(string Node, LockEventType? Reason = null, int V
 
     /// <summary>Whether a release makes the lock available at once, even if the lease's minimum hold time has not elapsed.</summary>
     internal bool Reopens { get; init; }
-
-    /// <summary>
-    /// Whether this ends a multi-lock lease on one of its locks other than the first. The metrics skip such ends, so that they count the
-    /// lease only once.
-    /// </summary>
-    internal bool IsSecondary { get; init; }
 
     /// <summary>
     /// Set after a version conflict on the lease's znode: a renewal has won the race, so the next attempt keeps the lease.

@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Model;
 /// The id contains the names of the resource and of the lease's znode, so any instance can find the lease. It is also the secret that
 /// authorizes renewal and release, so it must never appear in logs or in the state of a resource.
 /// </remarks>
-/// <param name="Resource">The leased resource; for a multi-lock lease, the first lock by name.</param>
+/// <param name="Resource">The leased resource.</param>
 /// <param name="Node">The name of the lease's znode: a letter for the kind, followed by random characters.</param>
 internal sealed record Lease(LeaseResource Resource, string Node)
 {
@@ -26,9 +26,6 @@ internal sealed record Lease(LeaseResource Resource, string Node)
 
     internal string Id => IdOf(Node, Resource.Name);
 
-    /// <summary>Whether the lease was acquired as a multi-lock, even if it covers only one lock.</summary>
-    internal bool IsOfSeveralLocks => Node[0] == LeaseKind.MultiLock.Code;
-
     /// <summary>
     /// Builds the response. The client may rely on the lease for <paramref name="waited"/> plus <paramref name="ttl"/> after it sent the
     /// request.
@@ -36,7 +33,6 @@ internal sealed record Lease(LeaseResource Resource, string Node)
     internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
         new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt)
         {
-            Locks = record.Locks,
             Permits = record.Permits,
         };
 

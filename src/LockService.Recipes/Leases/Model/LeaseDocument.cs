@@ -42,8 +42,8 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     internal const int MaxGrants = 50;
 
     /// <summary>
-    /// Limits the total size of the waiters that one write grants a lease. The same limit applies to its offers and to its pauses. A
-    /// release has all three side effects, and must fit into a request to ZooKeeper however many clients wait.
+    /// Limits the total size of the waiters that one write grants a lease. The same limit applies to its pauses. A release has both
+    /// side effects, and must fit into a request to ZooKeeper however many clients wait.
     /// </summary>
     private const int MaxSideEffectBytes = 32 * 1024;
 
@@ -119,20 +119,66 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         && Array.Exists(Holders, holder => holder is { IsDelay: false, Permits: 0, Mode: LockMode.Exclusive })
         && Holders.Count(holder => !holder.IsDelay) > 1;
 
-    [JsonIgnore]
-    internal bool IsFull => Filling >= 1;
-
     /// <summary>The used fraction of the queue's capacity, by count or by size.</summary>
     private double Filling => Math.Max((double)Waiters.Length / MaxWaiters, (double)Waiters.Sum(static waiter => waiter.Bytes) / MaxBytes);
 
     /// <summary>Whether the pending write can take no further grant, so that more waiters may be eligible after it.</summary>
     [JsonIgnore]
-    internal bool HasMaxGrants => FillsWrite(Grants());
+    internal bool HasMaxGrants
+    {
+        get
+        {
+            Holder[] granted = Array.FindAll(Holders, static holder => holder.Grant is not null);
+            return granted.Length >= MaxGrants || granted.Sum(static holder => holder.Grant!.Bytes) >= MaxSideEffectBytes;
+        }
+    }
 
     PageIndex[] IPagedDocument<LeaseDocument?>.Indexes => Pages?.Indexes ?? [];
 
     LeaseDocument? IPagedDocument<LeaseDocument?>.WithPages(IReadOnlyDictionary<PageName, PageData> pages) =>
         Pages is null ? this : Pages.Load(this, pages);
+
+    /// <summary>
+    /// The rule for who is next: skips paused waiters, grants a lease while the next waiter fits, and stops at the first that does not.
+    /// Returns the same object if nothing is granted.
+    /// </summary>
+    internal LeaseDocument Advance()
+    {
+        LeaseDocument document = this;
+        while (document.NextWaiter() is { } next && document.Fits(next) && !document.MustWaitForNextWrite(next))
+        {
+            document = document.Grant(next);
+        }
+
+        return document;
+    }
+
+    private Waiter? NextWaiter() => Array.Find(Waiters, waiter => !waiter.IsPaused);
+
+    /// <summary>Whether the waiter is compatible with the holders.</summary>
+    private bool Fits(Waiter waiter)
+    {
+        if (Holders.Length >= MaxHolders || Array.Exists(Holders, holder => holder is { IsDelay: true, Permits: 0 }))
+        {
+            return false;
+        }
+
+        return waiter.Lease switch
+        {
+            { Permits: > 0 and var permits } => Held + permits <= (Limit?.Permits ?? 0),
+            { Mode: LockMode.Shared } => Array.TrueForAll(Holders, holder => holder.Mode == LockMode.Shared),
+            _ => Holders.Length == 0,
+        };
+    }
+
+    /// <summary>Whether the pending write is too full to grant the waiter its lease, or to store that the waiter is paused.</summary>
+    private bool MustWaitForNextWrite(Waiter waiter) => HasMaxGrants || UnsavedPauses?.Contains(waiter.Node) == true;
+
+    /// <summary>
+    /// Turns a waiter into a holder. Other attempts with the same idempotency key are dropped; they then return the same lease, from the
+    /// idempotency record.
+    /// </summary>
+    private LeaseDocument Grant(Waiter waiter) => Leave(waiter.Node).Drop(waiter.HasSameKeyAs) with { Holders = [.. Holders, Holder.Of(waiter)] };
 
     /// <summary>Creates a semaphore implicitly if the request names a limit, and checks the request against the limit.</summary>
     /// <param name="document">The semaphore's holders and waiters.</param>
@@ -153,20 +199,23 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     }
 
     /// <summary>
-    /// Whether the newcomer is a retry of a waiter in this queue, and may therefore join although the queue is full (up to 125 % of its
-    /// capacity). A retry can arrive before the original request is known to be disconnected.
+    /// Whether the newcomer may join the queue. A full queue still admits the retry of one of its waiters. The retry replaces a paused
+    /// attempt. It can also arrive before the earlier attempt is known to be disconnected, and may then fill the queue to 125 %.
     /// </summary>
-    internal bool HasRoomForRetry(Waiter newcomer) =>
-        newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
+    internal bool HasRoomFor(Waiter newcomer) =>
+        OriginalOf(newcomer) switch
+        {
+            null => Filling < 1,
+            { IsPaused: true } => true,
+            _ => Filling < 1.25,
+        };
 
     /// <summary>
     /// Appends a waiter. A retry (same idempotency key) gets the position of its earlier attempt instead: it replaces a paused attempt, and
     /// goes directly before an active one. So the retry does not depend on the earlier attempt's instance, which may be frozen or cut off.
     /// An active attempt stays, because requests can arrive out of order, and it may be the one that the client is waiting for.
     /// </summary>
-    /// <param name="newcomer">The waiter.</param>
-    /// <param name="mayInherit">False to append a retry too.</param>
-    internal LeaseDocument Enter(Waiter newcomer, bool mayInherit = true)
+    internal LeaseDocument Enter(Waiter newcomer)
     {
         if (newcomer.Key is not null && Array.Exists(Holders, holder => holder.Grant?.HasSameKeyAs(newcomer) == true))
         {
@@ -174,150 +223,28 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             return this with { Dropped = [.. Dropped, newcomer.Node] };
         }
 
-        if (mayInherit && OriginalOf(newcomer) is { } original)
+        if (OriginalOf(newcomer) is not { } original)
         {
-            int position = IndexOf(waiter => waiter.Node == original.Node);
-            return original.IsPaused
-                ? Update(original.Node, _ => newcomer)
-                : this with
-                {
-                    Waiters = [.. Waiters.AsSpan(0, position), newcomer, .. Waiters.AsSpan(position)],
-                };
+            return this with { Waiters = [.. Waiters, newcomer] };
         }
 
-        return this with
-        {
-            Waiters = [.. Waiters, newcomer],
-        };
-    }
-
-    /// <summary>
-    /// Grants leases to the waiters at the front of the queue that are compatible with the holders. Two kinds of waiter must take the
-    /// lease through their own instance instead, and are only marked with <see cref="Waiter.IsOffered"/>: a multi-lock request,
-    /// and a successor that a resigning leader has named. Returns the same object if nothing changes.
-    /// </summary>
-    /// <remarks>
-    /// The number of offers is limited, because one write must be able to withdraw them all. Multi-lock requests beyond that limit get no
-    /// offer, but may take the lease (<see cref="IsReadyFor"/>), and do not block the shared requests behind them.
-    /// </remarks>
-    internal LeaseDocument Advance() => AdvanceOffering(claimant: null);
-
-    private LeaseDocument AdvanceOffering(string? claimant)
-    {
-        if (Waiters.Length == 0)
-        {
-            return this;
-        }
-
-        Waiter? first = Array.Find(Waiters, static waiter => !waiter.IsPaused);
-        bool firstBlocksAll = !Array.Exists(Waiters, static waiter => waiter.IsOffered);
-        if (firstBlocksAll && (first is null || !Fits(first, [.. Holders])))
-        {
-            return this;
-        }
-
-        List<Holder> holders = [.. Holders];
-        var waiters = new List<Waiter>(Waiters.Length);
-        string[] dropped = Dropped;
-        List<Waiter> offers = [];
-        bool isOpen = true;
-        bool isChanged = false;
-        List<Waiter> grants = Grants();
-        foreach (Waiter waiter in Waiters)
-        {
-            if (waiter.Key is not null && grants.Exists(waiter.HasSameKeyAs))
-            {
-                // This write grants a lease to another request with the same idempotency key. Drop this duplicate; it then returns the same
-                // lease, from the idempotency record.
-                dropped = [.. dropped, waiter.Node];
-                isChanged = true;
-                continue;
-            }
-
-            bool isNext =
-                isOpen && !waiter.IsPaused && Fits(waiter, holders) && !FillsWrite(grants) && UnsavedPauses?.Contains(waiter.Node) != true;
-            isOpen &= isNext || waiter.IsPaused;
-            if (isNext && !waiter.MustClaim)
-            {
-                holders.Add(Holder.Of(waiter));
-                grants.Add(waiter);
-                isChanged = true;
-                continue;
-            }
-
-            bool isOffered = isNext && (!FillsWrite(offers) || waiter.Node == claimant);
-            if (isOffered)
-            {
-                // This waiter is next, but must take the lease through its own instance. Until then it must block later waiters, so count
-                // it as a holder for the rest of this loop.
-                holders.Add(Holder.Of(waiter));
-                offers.Add(waiter);
-            }
-
-            isChanged |= waiter.IsOffered != isOffered;
-            waiters.Add(waiter.IsOffered == isOffered ? waiter : waiter with { IsOffered = isOffered });
-        }
-
-        if (offers.Count > 0)
-        {
-            holders.RemoveAll(holder => offers.Exists(waiter => waiter.Node == holder.Node));
-        }
-
-        Invariant.Check(
-            holders.Count + waiters.Count + dropped.Length == Holders.Length + Waiters.Length + Dropped.Length,
-            "Every waiter is granted, dropped or kept."
-        );
-        if (!isChanged)
-        {
-            return this;
-        }
-
-        return this with
-        {
-            Holders = [.. holders],
-            Waiters = [.. waiters],
-            Dropped = dropped,
-        };
-    }
-
-    /// <summary>
-    /// Whether the request is a holder, or is next in this queue and may take the lease itself (<see cref="Waiter.IsOffered"/>).
-    /// </summary>
-    internal bool IsReadyFor(string node) =>
-        HolderOf(node) is not null || Array.Exists(Waiters, waiter => waiter.IsOffered && waiter.Node == node) || IsNextWithoutOffer(node);
-
-    /// <summary>Whether only the limit on offers keeps a multi-lock request from having one.</summary>
-    internal bool IsNextWithoutOffer(string node) =>
-        FillsWrite([.. Array.FindAll(Waiters, static waiter => waiter.IsOffered)])
-        && WaiterOf(node) is { IsOffered: false }
-        && AdvanceOffering(node).WaiterOf(node) is { IsOffered: true };
-
-    /// <summary>
-    /// Grants the lease to a waiter that is next (<see cref="IsReadyFor"/>), and drops the other waiters that have the same idempotency
-    /// key.
-    /// </summary>
-    internal LeaseDocument Take(string node)
-    {
-        if (WaiterOf(node) is not { } waiter)
-        {
-            return this;
-        }
-
-        LeaseDocument granted = Leave(node) with { Holders = [.. Holders, Holder.Of(waiter)] };
-        return granted.Drop(waiter.HasSameKeyAs);
+        Waiter retry = newcomer with { Lease = newcomer.Lease with { Since = original.Lease.Since } };
+        int position = IndexOf(original.Node);
+        int rest = original.IsPaused ? position + 1 : position;
+        return this with { Waiters = [.. Waiters.AsSpan(0, position), retry, .. Waiters.AsSpan(rest)] };
     }
 
     /// <summary>Removes a waiter, if it is in the queue. Does not grant leases to the waiters behind it.</summary>
     internal LeaseDocument Leave(string node)
     {
-        int position = IndexOf(waiter => waiter.Node == node);
+        int position = IndexOf(node);
         return position < 0 ? this : this with { Waiters = [.. Waiters.AsSpan(0, position), .. Waiters.AsSpan(position + 1)] };
     }
 
     /// <summary>Replaces a waiter in its position. Does nothing if it is not in the queue.</summary>
     internal LeaseDocument Update(string node, Func<Waiter, Waiter> change)
     {
-        int position = IndexOf(waiter => waiter.Node == node);
+        int position = IndexOf(node);
         if (position < 0)
         {
             return this;
@@ -431,7 +358,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         };
 
     /// <summary>The first waiter whose position a retry may take over; null if there is none.</summary>
-    internal Waiter? OriginalOf(Waiter retry) => Array.Find(Waiters, retry.MayReplace);
+    internal Waiter? OriginalOf(Waiter retry) => retry.Key is null ? null : Array.Find(Waiters, retry.HasSameKeyAs);
 
     internal Waiter? WaiterOf(string node) => Array.Find(Waiters, waiter => waiter.Node == node);
 
@@ -448,22 +375,6 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
         return null;
     }
 
-    /// <summary>Whether the waiter is compatible with the holders, regardless of the waiters ahead of it.</summary>
-    private bool Fits(Waiter waiter, List<Holder> holders)
-    {
-        if (holders.Count >= MaxHolders || holders.Exists(holder => holder is { IsDelay: true, Permits: 0 }))
-        {
-            return false;
-        }
-
-        return waiter switch
-        {
-            { Lease.Permits: > 0 } => holders.Sum(holder => holder.Permits) + waiter.Lease.Permits <= (Limit?.Permits ?? 0),
-            { Lease.Mode: LockMode.Shared } => holders.TrueForAll(holder => holder.Mode == LockMode.Shared),
-            _ => holders.Count == 0,
-        };
-    }
-
     /// <summary>Removes waiters, and records them in <see cref="Dropped"/> so that they are notified.</summary>
     internal LeaseDocument Drop(Func<Waiter, bool> isDropped) =>
         Waiters.Any(isDropped)
@@ -474,13 +385,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
             }
             : this;
 
-    /// <summary>The waiters to which the pending write grants a lease.</summary>
-    private List<Waiter> Grants() => [.. Holders.Select(static holder => holder.Grant).OfType<Waiter>()];
-
-    private static bool FillsWrite(List<Waiter> waiters) =>
-        waiters.Count >= MaxGrants || waiters.Sum(waiter => waiter.Bytes) >= MaxSideEffectBytes;
-
-    private int IndexOf(Predicate<Waiter> isWanted) => Array.FindIndex(Waiters, isWanted);
+    private int IndexOf(string node) => Array.FindIndex(Waiters, waiter => waiter.Node == node);
 
     /// <summary>Parses a znode's data. The lists lack the entries in pages, which <see cref="PageReader"/> adds.</summary>
     internal static LeaseDocument? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseDocument);

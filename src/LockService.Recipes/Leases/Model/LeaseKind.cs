@@ -8,9 +8,6 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
 {
     internal static readonly LeaseKind Lock = new("lock", "locks", 'l');
 
-    /// <summary>One lease on several ordinary locks.</summary>
-    internal static readonly LeaseKind MultiLock = new("multilock", "locks", 'm');
-
     internal static readonly LeaseKind Election = new("election", "elections", 'e');
 
     internal static readonly LeaseKind Semaphore = new("semaphore", "semaphores", 's');
@@ -19,7 +16,6 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
 
     internal static readonly LeaseKind Once = new("once", "once", 'o');
 
-    /// <summary>All kinds except <see cref="MultiLock"/>, which shares its folder with <see cref="Lock"/>.</summary>
     internal static readonly IReadOnlyList<LeaseKind> All = [Lock, Election, Semaphore, Group, Once];
 
     /// <summary>The kinds whose znodes contain a <see cref="LeaseDocument"/>.</summary>
@@ -32,5 +28,5 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
     internal bool HasQueue { get; private init; } = true;
 
     /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>
-    internal static LeaseKind? Of(char code) => code == MultiLock.Code ? MultiLock : All.FirstOrDefault(kind => kind.Code == code);
+    internal static LeaseKind? Of(char code) => All.FirstOrDefault(kind => kind.Code == code);
 }

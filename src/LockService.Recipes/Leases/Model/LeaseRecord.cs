@@ -22,8 +22,8 @@ internal sealed record LeaseRecord : StoredRecord
     public string? Account { get; init; }
 
     /// <summary>
-    /// The TTL in milliseconds; 0 for a znode that does not expire by itself, such as a secondary znode of a multi-lock lease (see
-    /// <see cref="Primary"/>). It never decreases.
+    /// The TTL in milliseconds; 0 for a znode that does not expire by itself, such as the placeholder of an idle semaphore. It never
+    /// decreases.
     /// </summary>
     public long TtlMs { get; init; }
 
@@ -74,19 +74,6 @@ internal sealed record LeaseRecord : StoredRecord
     /// <summary>The initial value of a leader or group member as JSON, or null. <see cref="LeaseDocument.Value"/> overrides it.</summary>
     public string? Value { get; init; }
 
-    /// <summary>
-    /// All locks of a multi-lock lease, sorted by name. Such a lease has a znode of the same name under each lock. The znode under the
-    /// first lock is the <em>primary</em> znode, which has the TTL and this list; the others are <em>secondary</em>. Null in any znode but
-    /// a primary one.
-    /// </summary>
-    public IReadOnlyList<LockMember>? Locks { get; init; }
-
-    /// <summary>
-    /// A multi-lock lease has a znode under each of its locks, and only the first (the primary znode) has the TTL. In each of the other,
-    /// secondary znodes, this is the name of that first lock. Null in any other znode.
-    /// </summary>
-    public string? Primary { get; init; }
-
     /// <summary>For a group member, the sibling znode that reserves the member's name; otherwise null.</summary>
     public string? MemberNode { get; init; }
 
@@ -108,18 +95,8 @@ internal sealed record LeaseRecord : StoredRecord
     /// <summary>Parses a znode's data. Returns null if it is not a lease record.</summary>
     internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
 
-    /// <summary>The paths of all znodes of the lease, starting with the primary one. They are created and deleted atomically.</summary>
-    internal IReadOnlyList<string> NodesOf(string path)
-    {
-        string node = LeaseResource.NameOf(path);
-        string resource = LeaseResource.PathOf(path);
-        if (Locks is not null)
-        {
-            return [.. Locks.Select(member => $"{LeaseResource.PathOf(resource)}/{ResourceName.ToNode(member.Name)}/{node}")];
-        }
-
-        return MemberNode is not null ? [path, $"{resource}/{MemberNode}"] : [path];
-    }
+    /// <summary>The paths of all znodes of the lease, starting with its own. They are created and deleted atomically.</summary>
+    internal IReadOnlyList<string> NodesOf(string path) => MemberNode is null ? [path] : [path, $"{LeaseResource.PathOf(path)}/{MemberNode}"];
 }
 
 /// <summary>A lease's record and its fencing token. The instance caches this, so that a renewal need not read the lease's znode.</summary>

@@ -4,29 +4,22 @@ using LockService.Store.Requests;
 
 namespace LockService.Recipes.Leases.Model;
 
-/// <summary>
-/// An immutable acquire request for one resource or for several locks. Several locks are sorted by name, which is the order in which every
-/// transaction takes them.
-/// </summary>
+/// <summary>An immutable acquire request.</summary>
 internal sealed record LeaseRequest
 {
     internal LeaseRequest(
         InstanceLifetime lifetime,
         TimeProvider clock,
-        IReadOnlyList<LeaseResource> resources,
-        IReadOnlyList<LockMode> modes,
+        LeaseResource resource,
         AcquireOptions options,
         IdempotencyRecord? record,
         long arrivedAt
     )
     {
-        LeaseKind kind = resources[0].Kind;
-        Resources = resources;
         Options = options;
         Record = record;
         Key = record?.Defer();
-        Node = Lease.NewNode(kind);
-        Modes = modes;
+        Lease = new Lease(resource, Lease.NewNode(resource.Kind));
         ArrivedAt = arrivedAt;
         Template = new LeaseRecord
         {
@@ -37,18 +30,25 @@ internal sealed record LeaseRequest
             MaxHoldMs = (long?)options.MaxHold?.TotalMilliseconds ?? 0,
             DelayMs = (long)options.LockDelay.TotalMilliseconds,
             MinHoldMs = (long)options.MinHold.TotalMilliseconds,
+            Mode = options.Mode,
             Permits = options.Permits,
             Metadata = options.Metadata.Count == 0 ? null : options.Metadata,
             Value = options.Value,
-            Locks = kind == LeaseKind.MultiLock ? [.. resources.Zip(modes, (resource, mode) => new LockMember(resource.Name, mode))] : null,
             Since = clock.GetUtcNow(),
             Instance = lifetime.Id,
         };
     }
 
-    internal IReadOnlyList<LeaseResource> Resources { get; }
+    /// <summary>The future lease.</summary>
+    internal Lease Lease { get; }
 
-    internal IReadOnlyList<LockMode> Modes { get; }
+    /// <summary>The content of the future lease's znode.</summary>
+    internal LeaseRecord Template { get; private init; }
+
+    internal LeaseResource Resource => Lease.Resource;
+
+    /// <summary>The name of the future lease's znode, which also identifies the waiter in the queue.</summary>
+    internal string Node => Lease.Node;
 
     internal AcquireOptions Options { get; }
 
@@ -58,15 +58,6 @@ internal sealed record LeaseRequest
     internal long ArrivedAt { get; }
 
     internal bool MayWait => Options.Wait > TimeSpan.Zero;
-
-    /// <summary>
-    /// The name of the future lease's znode, which also identifies the waiter in the queues.
-    /// </summary>
-    internal string Node { get; }
-
-    internal Lease Lease => field ??= new(Resources[0], Node);
-
-    private LeaseRecord Template { get; init; }
 
     private DeferredRecord? Key { get; init; }
 
@@ -83,31 +74,6 @@ internal sealed record LeaseRequest
             Template = Template with { TtlMs = Math.Min(Template.TtlMs, (long)maxTtl.TotalMilliseconds) },
         };
 
-    /// <summary>
-    /// The content of the lease's znode under one of the resources: the primary znode for index 0, otherwise a secondary one.
-    /// </summary>
-    internal LeaseRecord RecordAt(int resource) =>
-        resource == 0
-            ? Template with
-            {
-                Mode = Modes[0],
-            }
-            : Template with
-            {
-                Mode = Modes[resource],
-                TtlMs = 0,
-                Primary = Resources[0].Name,
-                Locks = null,
-            };
-
-    /// <summary>The request's entry in the queue of one of its resources.</summary>
-    internal Waiter WaiterAt(int resource, string session) =>
-        new()
-        {
-            Node = Node,
-            Session = session,
-            Lease = RecordAt(resource),
-            Key = Key,
-            MustClaim = Resources.Count > 1,
-        };
+    /// <summary>The request's entry in the queue.</summary>
+    internal Waiter ToWaiter(string session) => new() { Node = Node, Session = session, Lease = Template, Key = Key };
 }

@@ -24,9 +24,6 @@ internal sealed class LeaseResource(string root, LeaseKind kind, string name)
         return new LeaseResource(PathOf(directory), LeaseKind.All.First(kind => kind.Folder == NameOf(directory)), NameOf(path));
     }
 
-    /// <summary>Returns another resource of the same kind.</summary>
-    internal LeaseResource Sibling(string other) => new(root, kind, other);
-
     internal string Child(string node) => $"{Path}/{node}";
 
     /// <summary>The znodes of the leases and lock delays in a state of this resource.</summary>

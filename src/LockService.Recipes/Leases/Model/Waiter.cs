@@ -30,17 +30,6 @@ internal sealed record Waiter : StoredRecord
     /// <summary>The idempotency record to create with the grant; null if the request has no key.</summary>
     public DeferredRecord? Key { get; init; }
 
-    /// <summary>
-    /// True for a multi-lock request, whose grant also changes the other locks' queues. So the write that frees the resource only sets
-    /// <see cref="IsOffered"/>, and the waiter's own instance then takes the lease.
-    /// </summary>
-    public bool MustClaim { get; init; }
-
-    /// <summary>
-    /// Whether the waiter is next in this queue, but must take the lease through its own instance (see <see cref="MustClaim"/>). Until it has done so, it blocks later waiters as a holder would.
-    /// </summary>
-    public bool IsOffered { get; init; }
-
     /// <summary>Whether the client is disconnected or unresponsive. A paused waiter is skipped, but keeps its position.</summary>
     public bool IsPaused { get; init; }
 
@@ -53,13 +42,6 @@ internal sealed record Waiter : StoredRecord
     /// <summary>Whether both waiters have the same idempotency key.</summary>
     internal bool HasSameKeyAs(Waiter other) => Key is not null && Key.Name == other.Key?.Name;
 
-    /// <summary>
-    /// Whether this waiter is a retry of the other waiter and may inherit its queue position. That requires the same idempotency key. A
-    /// multi-lock request must also be identical: with a different set of locks it would inherit positions in only some queues, and the
-    /// inconsistent order could deadlock.
-    /// </summary>
-    internal bool MayReplace(Waiter other) => HasSameKeyAs(other) && (!MustClaim || Key!.Fingerprint == other.Key!.Fingerprint);
-
     /// <summary>The approximate stored size: the encoded size of all text that the client chose, and 200 bytes.</summary>
     [JsonIgnore]
     internal int Bytes { get; private init; }
@@ -69,7 +51,5 @@ internal sealed record Waiter : StoredRecord
         + StoredJson.SizeOf(lease.Owner)
         + StoredJson.SizeOf(lease.Principal)
         + StoredJson.SizeOf(lease.Value)
-        + StoredJson.SizeOf(lease.Primary)
-        + (lease.Metadata?.Sum(entry => StoredJson.SizeOf(entry.Key) + StoredJson.SizeOf(entry.Value) + 6) ?? 0)
-        + (lease.Locks?.Sum(member => StoredJson.SizeOf(member.Name) + 24) ?? 0);
+        + (lease.Metadata?.Sum(entry => StoredJson.SizeOf(entry.Key) + StoredJson.SizeOf(entry.Value) + 6) ?? 0);
 }

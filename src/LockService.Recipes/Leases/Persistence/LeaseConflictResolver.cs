@@ -91,8 +91,7 @@ internal sealed class LeaseConflictResolver(
     /// </summary>
     /// <remarks>
     /// A request that is already in a stored queue is not checked: another instance may just have granted it, and the record would then be
-    /// its own. The write got past its version check, so <paramref name="before"/> shows which requests are stored in this queue. A
-    /// multi-lock request may be stored in another queue.
+    /// its own. The write got past its version check, so <paramref name="before"/> shows which requests are stored.
     /// </remarks>
     private async Task DropDuplicatesAsync(LeaseDocument before, LeaseDocument after, string failed, Deadline deadline)
     {
@@ -114,7 +113,7 @@ internal sealed class LeaseConflictResolver(
 
         static bool HasKey(Waiter request) => request.Key is not null;
 
-        bool IsNew(Waiter request) => !request.MustClaim && before.WaiterOf(request.Node) is null && before.HolderOf(request.Node) is null;
+        bool IsNew(Waiter request) => before.WaiterOf(request.Node) is null && before.HolderOf(request.Node) is null;
 
         string RecordOf(Waiter request) => request.Key!.PathIn(options.Root);
     }

@@ -28,7 +28,7 @@ internal sealed class LeaseNodes(
 )
 {
     /// <summary>
-    /// The most waiters of other instances that one write notifies of an offer or a drop. Deleting a semaphore can drop thousands, and the
+    /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop thousands, and the
     /// rest learn of it from their instance's periodic check of the queue.
     /// </summary>
     private const int MaxNotices = 200;
@@ -109,7 +109,7 @@ internal sealed class LeaseNodes(
                 write.DeclareEmbedded(new QuotaCharge(waiter.Lease.Account, QuotaClass.Lease), waiter.Bytes);
             }
 
-            if (waiter.Key is { } key && waiter.Lease.Primary is null)
+            if (waiter.Key is { } key)
             {
                 // Fail the write if the request's idempotency record exists. An earlier attempt has then been granted the lease, and this
                 // retry would queue behind its own lease.
@@ -118,10 +118,10 @@ internal sealed class LeaseNodes(
         }
 
         foreach (
-            Waiter waiter in WaitersToNotify(removed, added, after).Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices)
+            Waiter waiter in DroppedWaiters(removed, added, after).Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices)
         )
         {
-            AddNotice(write, waiter, requiresLiveInstance: waiter.IsOffered);
+            AddNotice(write, waiter);
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class LeaseNodes(
                 continue;
             }
 
-            if (holder.Grant is { Lease.Primary: null } grant && localWaiters.Find(holder.Node) is { } caller)
+            if (holder.Grant is { } grant && localWaiters.Find(holder.Node) is { } caller)
             {
                 caller.Grant(new HeldLease(grant.Lease, written.Zxid), grant.SentAt);
             }
@@ -171,9 +171,9 @@ internal sealed class LeaseNodes(
         }
 
         (List<Waiter> removed, List<Waiter> added) = ListChanges.Between(old.Waiters, after.Waiters);
-        foreach (Waiter waiter in WaitersToNotify(removed, added, after))
+        foreach (Waiter waiter in DroppedWaiters(removed, added, after))
         {
-            localWaiters.Find(waiter.Node)?.Notify(waiter.IsOffered ? WaiterNotification.Offered : WaiterNotification.Dropped);
+            localWaiters.Find(waiter.Node)?.Notify(WaiterNotification.Dropped);
         }
 
         foreach (string node in after.Dropped)
@@ -233,52 +233,32 @@ internal sealed class LeaseNodes(
         }
 
         write.CreateListed(lease, grant.Lease.ToBytes());
-        if (grant.Lease.Primary is null)
-        {
-            grant.Key?.AddTo(write, options.Root, Lease.ToOutcome(Lease.IdOf(holder.Node, LeaseResource.NameOf(path))));
-        }
+        grant.Key?.AddTo(write, options.Root, Lease.ToOutcome(Lease.IdOf(holder.Node, LeaseResource.NameOf(path))));
 
         if (localWaiters.Find(holder.Node) is null)
         {
-            AddNotice(write, grant, requiresLiveInstance: true);
+            // No lease may go to a waiter whose instance has died.
+            write.Check($"{InstanceLiveness.PathOf(options.Root)}/{grant.Session}", -1);
+            AddNotice(write, grant);
         }
     }
 
     /// <summary>
     /// Notifies the instance that serves a remote waiter, by creating and deleting a znode that every instance watches for
-    /// (<see cref="GrantNotices"/>). If the waiter is granted its lease or may now take it, the write also checks that the waiter's
-    /// instance is still alive, so that no lease goes to a dead instance.
+    /// (<see cref="GrantNotices"/>).
     /// </summary>
-    private void AddNotice(AtomicWrite write, Waiter waiter, bool requiresLiveInstance)
+    private void AddNotice(AtomicWrite write, Waiter waiter)
     {
         string notice = $"{GrantNotices.FolderOf(options.Root)}/{waiter.Node}";
-        if (requiresLiveInstance)
-        {
-            write.Check($"{InstanceLiveness.PathOf(options.Root)}/{waiter.Session}", -1);
-        }
-
         write.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
-    /// <summary>
-    /// The waiters that must be notified of this write, because it drops them or newly sets their <see cref="Waiter.IsOffered"/>.
-    /// </summary>
-    private Waiter[] WaitersToNotify(List<Waiter> removed, List<Waiter> added, LeaseDocument after)
+    /// <summary>The waiters of live instances that this write removes without granting them a lease.</summary>
+    private IEnumerable<Waiter> DroppedWaiters(List<Waiter> removed, List<Waiter> added, LeaseDocument after)
     {
-        if (removed.Count + added.Count == 0)
-        {
-            return [];
-        }
-
-        IEnumerable<string> offered = removed.Where(waiter => waiter.IsOffered).Select(waiter => waiter.Node);
         IEnumerable<string> granted = after.Holders.Where(holder => holder.Grant is not null).Select(holder => holder.Node);
-        return
-        [
-            .. added.Where(waiter => waiter.IsOffered).ExceptBy(offered, waiter => waiter.Node),
-            .. removed
-                .ExceptBy(added.Select(waiter => waiter.Node).Concat(granted), waiter => waiter.Node)
-                .Where(waiter => !findings.IsGone(waiter.Session))
-                .Select(waiter => waiter with { IsOffered = false }),
-        ];
+        return removed
+            .ExceptBy(added.Select(waiter => waiter.Node).Concat(granted), waiter => waiter.Node)
+            .Where(waiter => !findings.IsGone(waiter.Session));
     }
 }

@@ -183,7 +183,7 @@ internal sealed class LeasePolicy(
         Deadline deadline
     )
     {
-        // A transaction over several queues can include a queue whose znode does not exist.
+        // A transaction can include a queue whose znode does not exist.
         await conflicts.ResolveConflictAsync(path, write, rejection, before ?? LeaseDocument.Empty, after ?? LeaseDocument.Empty, deadline);
         return true;
     }

@@ -17,9 +17,8 @@ namespace LockService.Recipes.Leases.Persistence;
 /// <remarks>
 /// The holder of a lost znode may still be working, so the repair must not free the resource: the lease becomes a lock delay of a
 /// full TTL (<see cref="Holder.ToReplacement"/>). The delay has a new name. Under the old name its version would restart at 0, and cached
-/// versions, countdowns and saved times of the lost znode would apply to it (the ABA problem). Only znodes whose version means nothing keep
-/// their names: a placeholder, and a secondary znode of a multi-lock lease. A repair means that something else has gone wrong, so it is
-/// logged and counted.
+/// versions, countdowns and saved times of the lost znode would apply to it (the ABA problem). Only a placeholder, whose version means
+/// nothing, keeps its name. A repair means that something else has gone wrong, so it is logged and counted.
 /// <para>
 /// Other writes detect a re-created queue by one of its children, but a repair may have none to check. A delayed repair could then overwrite
 /// a new queue with the same version, and remove its holder. A damaged queue cannot be deleted before it is repaired, so each repair
@@ -94,8 +93,8 @@ internal sealed partial class LeaseRepair(
 
     private MissingChild Missing(Holder holder)
     {
-        Holder? delay = holder.Primary is null ? holder.ToReplacement(lifetime.Id) : null;
-        return new MissingChild(holder.Node, delay?.Record ?? holder.ToRecord(lifetime.Id), delay);
+        Holder delay = holder.ToReplacement(lifetime.Id);
+        return new MissingChild(holder.Node, delay.Record!, delay);
     }
 
     /// <returns>Null if no child is missing.</returns>

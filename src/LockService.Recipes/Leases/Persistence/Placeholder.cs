@@ -8,9 +8,8 @@ namespace LockService.Recipes.Leases.Persistence;
 /// znode was deleted and re-created (the ABA problem). That child is normally a lease's znode; without a holder it is the placeholder.
 /// </summary>
 /// <remarks>
-/// A queue has waiters but no holder while, for example, the next waiter has to take the lease itself (<see cref="Waiter.IsOffered"/>). If
-/// that waiter's instance dies first, no lease would ever expire to move the queue on. So the placeholder of a queue with waiters has a
-/// short TTL, and its expiry makes an instance remove the dead waiters.
+/// A queue has waiters but no holder while, for example, all its waiters are paused. If their instance dies, no lease would ever expire to
+/// move the queue on. So the placeholder of a queue with waiters has a short TTL, and its expiry makes an instance remove the dead waiters.
 /// </remarks>
 internal static class Placeholder
 {

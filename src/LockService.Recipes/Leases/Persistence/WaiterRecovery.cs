@@ -34,7 +34,7 @@ internal sealed class WaiterRecovery(
         LeaseDocument seen = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
         HashSet<string> deadSessions = [.. seen.Waiters.Select(waiter => waiter.Session)];
         deadSessions.ExceptWith(await liveness.ListAliveAsync(deadline));
-        await leaseStore.ChangeOneAsync(resource, document => Recover(document, deadSessions), deadline);
+        await leaseStore.ChangeAsync(resource, document => Recover(document, deadSessions), deadline);
         foreach (
             string session in deadSessions.Intersect(seen.Waiters.Where(waiter => waiter.Key is not null).Select(waiter => waiter.Session))
         )
@@ -54,37 +54,28 @@ internal sealed class WaiterRecovery(
         {
             cleanups.Run(() =>
                 leaseStore.ChangeAsync(
-                    [resource],
-                    documents => [documents[0].Drop(waiter => waiter.Session == session).Advance()],
+                    resource,
+                    document => document.Drop(waiter => waiter.Session == session),
                     pipelines.NewDeadline()
                 )
             );
         }
     }
 
-    /// <returns>Null if nothing changes.</returns>
-    private static LeaseDocument? Recover(LeaseDocument document, HashSet<string> deadSessions)
+    private static LeaseDocument Recover(LeaseDocument document, HashSet<string> deadSessions)
     {
         if (ReferenceEquals(document, LeaseDocument.Empty))
         {
-            return null;
+            return document;
         }
 
         LeaseDocument next = document
             .Drop(waiter => waiter.Key is null && deadSessions.Contains(waiter.Session))
-            .PauseAll(waiter => waiter.IsPaused || deadSessions.Contains(waiter.Session));
-        if (!ReferenceEquals(next, document) || document.Holders.Length == 0 || document.HasUnsavedRemovals)
-        {
-            // A waiter that should take the lease itself may not have done so. Clear IsOffered, so that Advance decides again who is
-            // next.  Clear Placeholder, so
-            // that the write creates a new placeholder with a new TTL if the queue still has no holder.
-            next = next with { Placeholder = null, Waiters = Array.ConvertAll(next.Waiters, Reset) };
-        }
+            .PauseAll(waiter => waiter.IsPaused || deadSessions.Contains(waiter.Session))
+            .Advance();
 
-        next = next.Advance();
-        return ReferenceEquals(next, document) && document.Pages is not { HasEmptyPages: true } ? null : next;
-
-        static Waiter Reset(Waiter waiter) =>
-            waiter.IsOffered ? waiter with { IsOffered = false } : waiter;
+        // Two things need a write even if no waiter has changed: a queue without a holder gets a new placeholder with a new TTL, and empty
+        // pages are deleted.
+        return document is { Holders: [] } or { Pages.HasEmptyPages: true } ? next with { Placeholder = null } : next;
     }
 }

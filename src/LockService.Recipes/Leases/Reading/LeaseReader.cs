@@ -126,7 +126,7 @@ internal sealed class LeaseReader(
     }
 
     /// <summary>
-    /// Returns the record that a release needs. Only a multi-lock lease or a group member needs its real record, which names its other
+    /// Returns the record that a release needs. Only a group member needs its real record, which names its other
     /// znodes. If that record is not cached, it is read, and the result is null if the lease has ended. For any other lease, a dummy record
     /// saves the read.
     /// </summary>
@@ -137,14 +137,14 @@ internal sealed class LeaseReader(
             return known.Record;
         }
 
-        bool needsRecord = lease.IsOfSeveralLocks || !lease.Resource.Kind.HasQueue;
+        bool needsRecord = !lease.Resource.Kind.HasQueue;
         return needsRecord ? (await FindAsync([lease], deadline))[0]?.Held.Record : s_any;
     }
 
     /// <summary>Builds a lease's state from its znode, and tracks its expiry. Returns null if the lease does not exist.</summary>
     internal SeenLease? Interpret(Lease lease, NodeData? node)
     {
-        if (node is null || LeaseRecord.Parse(node.Data) is not { Primary: null } record)
+        if (node is null || LeaseRecord.Parse(node.Data) is not { } record)
         {
             return null;
         }

@@ -15,8 +15,8 @@ namespace LockService.Recipes.Leases.Termination;
 /// delay. Waiters keep their positions, and are granted leases once the resource is available.
 /// </summary>
 /// <remarks>
-/// Only the holders found by the initial read are revoked, so a client that acquires the resource during the request is spared. A
-/// multi-lock lease ends on all its locks. More than 100 leases take several transactions, of which the last writes the idempotency record.
+/// Only the holders found by the initial read are revoked, so a client that acquires the resource during the request is spared. More
+/// than 100 leases take several transactions, of which the last writes the idempotency record.
 /// </remarks>
 internal sealed partial class ForceRelease(
     LeaseStore leaseStore,
@@ -83,7 +83,7 @@ internal sealed partial class ForceRelease(
 
     /// <summary>
     /// Returns the queue with its first <see cref="MaxAtOnce"/> leases revoked, for a caller that writes the queue in its own transaction.
-    /// It starts no lock delays and ignores multi-lock leases, so do not use it for locks. Call <see cref="LogEndedHolders"/> after
+    /// It starts no lock delays, so do not use it for locks. Call <see cref="LogEndedHolders"/> after
     /// the commit.
     /// </summary>
     internal static LeaseDocument EndHolders(LeaseDocument document) =>
@@ -103,63 +103,29 @@ internal sealed partial class ForceRelease(
             ]
         );
 
-    /// <summary>Reads each holder's lease. For a multi-lock lease that is the primary znode, which lists all its locks.</summary>
+    /// <summary>Reads each holder's lease, for the log.</summary>
     internal async Task<Targets> ReadLeasesAsync(LeaseResource resource, LeaseDocument document, Deadline deadline)
     {
-        Holder[] holders = document.Holders;
-        LeaseRecord?[] records = await ReadAsync([.. holders.Select(holder => resource.Child(holder.Node))], deadline);
-        LeaseRecord?[] primaries = await ReadAsync(
-            [
-                .. holders.Zip(records, (holder, read) =>
-                    (read?.Primary is { } primary ? resource.Sibling(primary) : resource).Child(holder.Node)
-                ),
-            ],
-            deadline
-        );
-        return new Targets(resource, [.. holders.Zip(primaries, (holder, lease) => new Victim(holder, lease))]);
+        string[] paths = [.. resource.HolderPaths(document)];
+        NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), deadline);
+        return new Targets(resource, [.. document.Holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]);
     }
 
-    private async Task<LeaseRecord?[]> ReadAsync(string[] paths, Deadline deadline) =>
-        [
-            .. (await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), deadline)).Select(node =>
-                node is null ? null : LeaseRecord.Parse(node.Data)
-            ),
-        ];
-
+    /// <returns>The victims that were still holders.</returns>
     private async Task<Victim[]> EndAsync(LeaseResource resource, Victim[] victims, IdempotencyRecord? withRecord, Deadline deadline)
     {
-        string[] names = [.. victims.SelectMany(victim => victim.Names).Append(resource.Name).Distinct().Order(StringComparer.Ordinal)];
-        var ends = victims.ToDictionary(
-            victim => victim.Holder.Node,
-            victim =>
-                names
-                    .Select(name => new LeaseEnd(victim.Holder.Node, LockEventType.Revoked)
-                    {
-                        Delay = victim.Lease is { DelayMs: > 0 } lease ? terminator.DelayAfter(lease) : null,
-                        IsSecondary = name != (victim.Names.FirstOrDefault() ?? resource.Name),
-                    })
-                    .ToArray()
-        );
-        (Victim[] ended, _) = await leaseStore.ChangeAsync(
-            [.. names.Select(name => resource.Sibling(name))],
-            documents =>
-            {
-                LeaseDocument own = documents[Array.IndexOf(names, resource.Name)];
-                Victim[] holding = Array.FindAll(victims, victim => own.HolderOf(victim.Holder.Node) is not null);
-                if (holding.Length == 0)
-                {
-                    return (holding, documents);
-                }
+        return (await leaseStore.ChangeAsync(resource, Decide, deadline, withRecord)).Outcome;
 
-                IEnumerable<LeaseDocument> next = documents.Select(
-                    (document, i) => holding.Aggregate(document, (left, victim) => left.End(ends[victim.Holder.Node][i])).Advance()
-                );
-                return (holding, next.ToArray());
-            },
-            deadline,
-            withRecord
-        );
-        return ended;
+        (Victim[], LeaseDocument) Decide(LeaseDocument document)
+        {
+            Victim[] holding = Array.FindAll(victims, victim => document.HolderOf(victim.Holder.Node) is not null);
+            foreach (Victim victim in holding)
+            {
+                document = document.End(terminator.WithDelay(document, new LeaseEnd(victim.Holder.Node, LockEventType.Revoked)));
+            }
+
+            return (holding, document);
+        }
     }
 
     private void LogEnded(LeaseResource resource, ForceReleaseOptions options, Victim[] ended)
@@ -195,11 +161,7 @@ internal sealed partial class ForceRelease(
 
     /// <param name="Holder">The holder's entry in the queue.</param>
     /// <param name="Lease">The lease's record; null if its znode no longer exists.</param>
-    internal sealed record Victim(Holder Holder, LeaseRecord? Lease)
-    {
-        /// <summary>The locks of a multi-lock lease; empty for any other lease.</summary>
-        internal IEnumerable<string> Names => Lease?.Locks?.Select(member => member.Name) ?? [];
-    }
+    internal sealed record Victim(Holder Holder, LeaseRecord? Lease);
 
     private static partial class Log
     {

@@ -15,7 +15,7 @@ internal sealed class LeaseParticipant(
     UnqueuedLeaseEnded onUnqueuedEnded,
     LeaseBindingsReader bindings,
     Lease lease,
-    IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> documents
+    DocumentParticipant<LeaseDocument?, bool>? queue
 ) : TransactionParticipant(lease.Path)
 {
     private LeaseRecord? _record;
@@ -65,20 +65,14 @@ internal sealed class LeaseParticipant(
         }
 
         _isReleased = true;
-        if (documents.Count > 0)
+        if (queue is not null)
         {
             findings.SetBindings(lease.Path, _bound);
-        }
-
-        for (int i = 0; i < documents.Count; i++)
-        {
-            var end = new LeaseEnd(lease.Node) { IsSecondary = i > 0 };
-            documents[i]
-                .Apply(current =>
-                {
-                    LeaseDocument document = current.Content ?? LeaseDocument.Empty;
-                    return new(true, document.End(terminator.WithMinHold(document, end)).Advance(), true);
-                });
+            queue.Apply(current =>
+            {
+                LeaseDocument document = current.Content ?? LeaseDocument.Empty;
+                return new(true, document.End(terminator.WithDelay(document, new LeaseEnd(lease.Node))).Advance(), true);
+            });
         }
 
         return true;
@@ -86,8 +80,7 @@ internal sealed class LeaseParticipant(
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        // A multi-lock lease counts only under its first lock. Its znodes under the other locks have Primary set, and are ignored.
-        _record = nodes is [{ } node] && LeaseRecord.Parse(node.Data) is { Primary: null } record ? record : null;
+        _record = nodes is [{ } node] ? LeaseRecord.Parse(node.Data) : null;
         _isAsked = _isReleased = false;
         _freeSlots = null;
         _bound = nodes[0]?.Stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;
@@ -102,7 +95,7 @@ internal sealed class LeaseParticipant(
         {
             write.Check(lease.Path, -1);
         }
-        else if (documents.Count == 0)
+        else if (queue is null)
         {
             // A group member has no queue, so its znodes are deleted directly.
             _bound?.AddTo(write);
@@ -115,7 +108,7 @@ internal sealed class LeaseParticipant(
 
     internal override void OnCommitted(CommitResult written)
     {
-        if (_isReleased && documents.Count == 0)
+        if (_isReleased && queue is null)
         {
             onUnqueuedEnded(lease, new LeaseEnd(lease.Node));
         }

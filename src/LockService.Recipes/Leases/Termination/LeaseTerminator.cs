@@ -19,7 +19,7 @@ internal sealed class LeaseTerminator(
     TimeProvider clock
 )
 {
-    /// <summary>Ends a lease on all its resources, and grants the next waiters in the same transaction.</summary>
+    /// <summary>Ends a lease, and grants the next waiters in the same transaction.</summary>
     /// <param name="lease">The lease.</param>
     /// <param name="record">The content of its znode.</param>
     /// <param name="end">The reason and the expected version. Its <see cref="LeaseEnd.Node"/> is ignored.</param>
@@ -39,52 +39,36 @@ internal sealed class LeaseTerminator(
             return await endUnqueued(lease, record, end, outcome, deadline);
         }
 
-        LeaseResource[] resources = record.Locks is { } locks
-            ? [.. locks.Select(member => lease.Resource.Sibling(member.Name))]
-            : [lease.Resource];
-        bool hasDelay = end.Reason is not null && record.DelayMs > 0;
-        LeaseEnd[] ends = Array.ConvertAll(resources, resource =>
-            end with
-            {
-                Node = lease.Node,
-                Version = resource == resources[0] ? end.Version : -1,
-                IsSecondary = resource != resources[0],
-                Delay = hasDelay ? DelayAfter(record) : null,
-            }
-        );
-        (bool hasEnded, _) = await leaseStore.ChangeAsync(
-            resources,
-            documents =>
-            {
-                if (ends[0].IsRejected || documents[0].HolderOf(lease.Node) is null)
-                {
-                    return (false, documents);
-                }
+        LeaseEnd last = end with { Node = lease.Node };
+        return (await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, outcome)).Outcome;
 
-                IEnumerable<LeaseDocument> next = documents
-                    .Select((document, i) => document.End(WithMinHold(document, ends[i]))).Advance());
-                return (true, next.ToArray());
-            },
-            deadline,
-            outcome
-        );
-        return hasEnded;
+        (bool HasEnded, LeaseDocument Next) Decide(LeaseDocument document)
+        {
+            if (last.IsRejected || document.HolderOf(lease.Node) is null)
+            {
+                return (false, document);
+            }
+
+            last = WithDelay(document, last with { Delay = null });
+            return (true, document.End(last));
+        }
     }
 
-    /// <summary>Builds the lock delay that follows an expired or revoked lease.</summary>
-    internal Holder DelayAfter(LeaseRecord ended) => NewDelay(ended.Owner, ended.Account, ended.DelayMs);
-
     /// <summary>
-    /// If a holder releases before its minimum hold time, returns the end with a delay that keeps the lock unavailable for the rest of
-    /// that time. Otherwise returns the end unchanged.
+    /// Adds the delay that follows a lease, if any: its lock delay after an expiry or a revocation, or the rest of its minimum hold time
+    /// after a release.
     /// </summary>
-    internal LeaseEnd WithMinHold(LeaseDocument document, LeaseEnd end)
-    {
-        if (end is not { Reason: null, Reopens: false } || document.HolderOf(end.Node) is not { MinHoldMs: > 0 } holder)
+    internal LeaseEnd WithDelay(LeaseDocument document, LeaseEnd end) =>
+        (end, document.HolderOf(end.Node)) switch
         {
-            return end;
-        }
+            ({ Reason: not null }, { DelayMs: > 0 } holder) => end with { Delay = NewDelay(holder, holder.DelayMs) },
+            ({ Reason: null, Reopens: false }, { MinHoldMs: > 0 } holder) => end with { Delay = RestOfMinHold(holder) },
+            _ => end,
+        };
 
+    /// <returns>Null if the minimum hold time has elapsed.</returns>
+    private Holder? RestOfMinHold(Holder holder)
+    {
         // If the shared time of the grant is unknown, the minimum hold counts from now, so the lock becomes available late but never early.
         long age = holder.HeldFrom > 0 ? Math.Max(0, sharedClock.Now - holder.HeldFrom) : 0;
         long opensAt = holder.HeldFrom switch
@@ -93,27 +77,22 @@ internal sealed class LeaseTerminator(
             _ when sharedClock.IsKnown => sharedClock.Latest + holder.MinHoldMs,
             _ => 0,
         };
-        return age < holder.MinHoldMs
-            ? end with
-            {
-                Delay = NewDelay(holder.Owner, holder.Account, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs },
-            }
-            : end;
+        return age < holder.MinHoldMs ? NewDelay(holder, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs } : null;
     }
 
-    /// <summary>Creates the participant through which a transaction checks a lease, or releases it from the given queues.</summary>
-    internal LeaseParticipant Enlist(Lease lease, IReadOnlyList<DocumentParticipant<LeaseDocument?, bool>> documents) =>
-        new(findings, this, onUnqueuedEnded, bindings, lease, documents);
+    /// <summary>Creates the participant through which a transaction checks a lease, or releases it from the given queue.</summary>
+    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool>? queue) =>
+        new(findings, this, onUnqueuedEnded, bindings, lease, queue);
 
-    private Holder NewDelay(string owner, string? account, long ms, long opensAt = 0) =>
-        new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
+    private Holder NewDelay(Holder ended, long ms, long opensAt = 0) =>
+        new(Holder.NewDelayNode(), ended.Owner, LockMode.Exclusive)
         {
             IsDelay = true,
             TtlMs = ms,
             Record = new LeaseRecord
             {
-                Owner = owner,
-                Account = account,
+                Owner = ended.Owner,
+                Account = ended.Account,
                 TtlMs = ms,
                 OpensAt = opensAt,
                 Since = clock.GetUtcNow(),

@@ -93,7 +93,6 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
         LeaseRecord record = held.Record;
         if (record.TtlMs > 0)
         {
-            string[]? secondaryPaths = record.Locks is null ? null : [.. record.NodesOf(path).Skip(1)];
             Observe(
                 path,
                 version,
@@ -101,7 +100,6 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
                 _holderExpiry.Value,
                 isCached ? held : null,
                 record.Age,
-                secondaryPaths,
                 record.OpensAt,
                 writtenAtMs
             );

@@ -64,7 +64,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TrackedLease> _byPath = [];
-    private readonly Dictionary<string, TrackedLease> _bySecondaryPath = [];
 
     // A schedule is a set of leases ordered by due time. Prioritized leases and each type of lease have their own schedule, so that a mass
     // expiry in one schedule does not delay the others. Schedules are sorted sets rather than heaps, so that a released lease can be
@@ -104,7 +103,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// <param name="handler">Parses and expires the lease.</param>
     /// <param name="content">The parsed data of that version, for <see cref="Known"/>.</param>
     /// <param name="age">A lower bound of the time since the grant.</param>
-    /// <param name="secondaryPaths">The secondary znodes of a multi-lock lease.</param>
     /// <param name="opensAt">See <see cref="LeaseRecord.OpensAt"/>.</param>
     /// <param name="writtenAtMs">The znode's mtime if the version was read; 0 if this instance has just written it.</param>
     internal void Observe(
@@ -114,7 +112,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         IExpiryHandler handler,
         object? content = null,
         TimeSpan age = default,
-        IReadOnlyList<string>? secondaryPaths = null,
         long opensAt = 0,
         long writtenAtMs = 0
     )
@@ -146,14 +143,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             ResolveOpensAt(lease);
             lease.SeenAt = now;
             lease.GrantedAt = Math.Min(lease.GrantedAt, now - Ticks(age));
-            if (secondaryPaths is { Count: > 0 } && lease.SecondaryPaths.Count == 0)
-            {
-                lease.SecondaryPaths = secondaryPaths;
-                foreach (string secondary in secondaryPaths)
-                {
-                    _bySecondaryPath[secondary] = lease;
-                }
-            }
 
             // Only ever make the due time earlier. After a renewal, the lease stays scheduled for its old, earlier time, which saves
             // re-sorting it on every renewal. When that time comes, TakeDue sees that the lease is not due yet and reschedules it.
@@ -213,10 +202,8 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// Checks whether a lease is about to be expired. That is so if this instance's countdown has run out. It is also so if the znode's
     /// mtime suggests that the countdown of another instance, which saw the lease earlier, has run out.
     /// </summary>
-    /// <returns>
-    /// The lease's znode (the primary one for a multi-lock lease) and its version; null if the lease is not overdue or not tracked.
-    /// </returns>
-    internal (string Path, int Version)? FindOverdue(string path)
+    /// <returns>The version of the lease's znode; null if the lease is not overdue or not tracked.</returns>
+    internal int? FindOverdue(string path)
     {
         lock (_gate)
         {
@@ -228,7 +215,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             bool isOverdueElsewhere = lease.RemindedAt is { } remindedAt
                 ? clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
                 : NextReminder(lease) <= clock.GetTimestamp();
-            return isOverdueElsewhere || LeftOf(lease) <= TimeSpan.Zero ? (lease.Path, lease.Version) : null;
+            return isOverdueElsewhere || LeftOf(lease) <= TimeSpan.Zero ? lease.Version : null;
         }
     }
 
@@ -286,11 +273,6 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
             Unschedule(lease);
             lease.Phase = TrackingPhase.Forgotten;
-            foreach (string secondary in lease.SecondaryPaths)
-            {
-                _bySecondaryPath.Remove(secondary);
-            }
-
             return clock.GetElapsedTime(lease.GrantedAt);
         }
     }
@@ -366,7 +348,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         string[] paths;
         lock (_gate)
         {
-            paths = [.. _byPath.Keys, .. _bySecondaryPath.Keys];
+            paths = [.. _byPath.Keys];
         }
 
         var untracked = names.ToHashSet();
@@ -532,7 +514,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         return batch;
     }
 
-    private TrackedLease? Find(string path) => _byPath.GetValueOrDefault(path) ?? _bySecondaryPath.GetValueOrDefault(path);
+    private TrackedLease? Find(string path) => _byPath.GetValueOrDefault(path);
 
     private TrackedLease[] Snapshot()
     {

@@ -46,25 +46,18 @@ internal sealed class LocalWaiter(LeaseRequest request)
         Signal();
     }
 
-    /// <summary>
-    /// Looks up the request in a committed state of one of its queues, and posts what it finds: the lease was granted, the waiter was
-    /// dropped, or the waiter is next and must take the lease itself (<see cref="Waiter.IsOffered"/>).
-    /// </summary>
+    /// <summary>Looks up the request in a committed state of its queue, and posts that it was granted its lease or dropped.</summary>
     /// <param name="document">A state that is at least as recent as the write that added the waiter.</param>
     /// <param name="sendTimes">Maps the zxid of a grant to a local timestamp that is known to precede the grant.</param>
     internal void NotifyFrom(LeaseDocument document, SendTimes sendTimes)
     {
         if (document.HolderOf(request.Node) is { } holder)
         {
-            Grant(new HeldLease(request.RecordAt(0), holder.Token), sendTimes.Before(holder.Token));
+            Grant(new HeldLease(request.Template, holder.Token), sendTimes.Before(holder.Token));
         }
-        else if (document.WaiterOf(request.Node) is not { } waiter)
+        else if (document.WaiterOf(request.Node) is null)
         {
             Notify(WaiterNotification.Dropped);
-        }
-        else if (waiter.IsOffered)
-        {
-            Notify(WaiterNotification.Offered);
         }
     }
 
@@ -89,12 +82,10 @@ internal sealed class LocalWaiter(LeaseRequest request)
 [Flags]
 internal enum WaiterNotification
 {
-    Offered = 1,
-
     /// <summary>The waiter was removed from a queue. Unlike the other notifications, this one stays in the mailbox permanently.</summary>
-    Dropped = 2,
-    LivenessChanged = 4,
-    Reconnected = 8,
+    Dropped = 1,
+    LivenessChanged = 2,
+    Reconnected = 4,
 }
 
 /// <summary>A lease that has been granted but not yet delivered to its client.</summary>
@@ -110,8 +101,6 @@ internal sealed class LocalWaiters(CoordinationOptions options)
 
     /// <summary>Limits the requests that wait at this instance.</summary>
     internal WaiterLimit Limit { get; } = new(options.MaxWaiters);
-
-    internal IEnumerable<LocalWaiter> All => _byNode.Values;
 
     internal LocalWaiter? Find(string node) => _byNode.GetValueOrDefault(node);
 
@@ -129,16 +118,13 @@ internal sealed class LocalWaiters(CoordinationOptions options)
     internal void Remove(LocalWaiter waiter)
     {
         _byNode.TryRemove(waiter.Request.Node, out _);
-        foreach (LeaseResource resource in waiter.Request.Resources)
-        {
-            _checkerByResource.TryRemove(KeyValuePair.Create(resource.Path, waiter));
-        }
+        _checkerByResource.TryRemove(KeyValuePair.Create(waiter.Request.Resource.Path, waiter));
     }
 
     /// <summary>
     /// Returns whether the given waiter is responsible for the periodic check of the resource's queue. The first local waiter to ask is
     /// responsible until it leaves. One check per resource is enough, and its cost then does not grow with the number of waiters.
     /// </summary>
-    internal bool TryBecomeChecker(LocalWaiter waiter, LeaseResource resource) =>
-        _checkerByResource.GetOrAdd(resource.Path, waiter) == waiter;
+    internal bool TryBecomeChecker(LocalWaiter waiter) =>
+        _checkerByResource.GetOrAdd(waiter.Request.Resource.Path, waiter) == waiter;
 }

@@ -22,9 +22,9 @@ internal sealed class OverdueLeases(LeaseObserver observer, StoreReader store, T
     internal async ValueTask<bool> TryExpireAsync(IEnumerable<string> leasePaths, CancellationToken cancellationToken)
     {
         List<Task<bool>>? waits = null;
-        foreach (string leasePath in leasePaths)
+        foreach (string path in leasePaths)
         {
-            if (observer.FindOverdue(leasePath) is not var (path, version))
+            if (observer.FindOverdue(path) is not { } version)
             {
                 continue;
             }

@@ -55,9 +55,6 @@ internal sealed class TrackedLease
     /// </summary>
     internal long OpensAt { get; set; }
 
-    /// <summary>The secondary znodes of a multi-lock lease, which have no TTL of their own.</summary>
-    internal IReadOnlyList<string> SecondaryPaths { get; set; } = [];
-
     /// <summary>The lease was granted at this time or earlier.</summary>
     internal long GrantedAt { get; set; }
 

@@ -60,7 +60,7 @@ internal sealed class Acquirer(
 /// Returns the function that takes the place of <see cref="Acquirer.AcquireAsync"/> for locks that other programs also take directly on
 /// ZooKeeper, or null for other resources. That function creates the idempotency record later than the lease, so the record is read first.
 /// </summary>
-internal delegate Acquire? AcquireOverride(IReadOnlyList<LeaseResource> resources);
+internal delegate Acquire? AcquireOverride(LeaseResource resource);
 
 /// <inheritdoc cref="Acquirer.AcquireAsync"/>
 internal delegate Task<AcquireResult> Acquire(LeaseRequest request, CancellationToken cancellationToken);

@@ -20,12 +20,8 @@ namespace LockService.Recipes.Leases.Waiting;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>One write grants the lease if the resources are free, and otherwise adds the request to their queues.</item>
-/// <item>
-/// The write that ends the previous lease also grants this one, on whichever instance that write happens. A request for several locks is
-/// not granted that way. It is notified whenever it becomes next in one of its queues (<see cref="Waiter.IsOffered"/>), and takes all the
-/// locks itself once it is next in all of them.
-/// </item>
+/// <item>One write grants the lease if the resource is free, and otherwise adds the request to its queue.</item>
+/// <item>The write that ends the previous lease also grants this one, on whichever instance that write happens.</item>
 /// <item>When the wait times out, the client disconnects or the instance drains, another write removes the waiter.</item>
 /// </list>
 /// Threading: a single asynchronous flow owns this object, first the request and then its background cleanup. Other threads only post to
@@ -55,8 +51,8 @@ internal sealed class Acquisition(
     private readonly LocalWaiter _waiter = new(request);
     private WaiterState _state = WaiterStateMachine.Initial;
 
-    /// <summary>The queues that last kept the request from its lease. A rejection describes them.</summary>
-    private LeaseDocument[] _blocking = [];
+    /// <summary>The queue that last kept the request from its lease. A rejection describes it.</summary>
+    private LeaseDocument _blocking = LeaseDocument.Empty;
     private Deadline _nextCheck;
     private Deadline? _retryWindowEnd;
     private ExceptionDispatchInfo? _failure;
@@ -65,14 +61,14 @@ internal sealed class Acquisition(
     internal bool HasQueued { get; private set; }
 
     /// <summary>The znodes of the holders that last kept the request from its lease.</summary>
-    internal IEnumerable<string> Blockers => request.Resources.Zip(_blocking).SelectMany(pair => pair.First.HolderPaths(pair.Second));
+    internal IEnumerable<string> Blockers => request.Resource.HolderPaths(_blocking);
 
     /// <summary>Runs the request until its response is known.</summary>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
-    /// <exception cref="TooManyWaitersException">This instance, or the queue of one of the resources, is full.</exception>
+    /// <exception cref="TooManyWaitersException">This instance, or the resource's queue, is full.</exception>
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellationToken)
     {
-        using WaiterLimit.Reservation? seats = request.MayWait ? localWaiters.Limit.Reserve(request.Resources.Count) : null;
+        using WaiterLimit.Reservation? seat = request.MayWait ? localWaiters.Limit.Reserve(1) : null;
         localWaiters.Add(_waiter);
         CallerLiveness? liveness = request.MayWait ? request.Options.Liveness : null;
         liveness?.Changed += OnLivenessChanged;
@@ -108,7 +104,7 @@ internal sealed class Acquisition(
     }
 
     /// <summary>
-    /// Runs the states that follow the response, such as leaving the queues, in the background. If a write fails, the background runner
+    /// Runs the states that follow the response, such as leaving the queue, in the background. If a write fails, the background runner
     /// calls this method again, and it resumes in the same state.
     /// </summary>
     private async Task CleanUpAsync()
@@ -139,7 +135,7 @@ internal sealed class Acquisition(
                 _nextCheck = Deadline.After(s_firstCheckDelay, clock);
                 _ = blockers.TrackHoldersAsync(_waiter, _blocking);
                 break;
-            case WaiterTask.CheckQueues:
+            case WaiterTask.CheckQueue:
                 _nextCheck = Deadline.After(BlockerTracker.CheckInterval, clock);
                 _ = blockers.TrackHoldersAsync(_waiter, known: null);
                 break;
@@ -154,7 +150,7 @@ internal sealed class Acquisition(
         if (_state == WaiterState.Queued)
         {
             // Each waiter has seen another version of the queue, so keeping them would take memory quadratic in its length.
-            _blocking = [];
+            _blocking = LeaseDocument.Empty;
         }
 
         return next.Response;
@@ -179,7 +175,6 @@ internal sealed class Acquisition(
         {
             WaiterState.Joining => new(await JoinAsync(cancellationToken)),
             WaiterState.Queued => new(await WaitInQueueAsync(cancellationToken)),
-            WaiterState.Claiming => new(await ClaimAsync()),
             WaiterState.Withdrawing => new(await WithdrawAsync()),
             WaiterState.Suspending => new(await SuspendAsync()),
             WaiterState.Delivering => new(WaiterEvent.Completed, await DeliverAsync(cancellationToken)),
@@ -201,8 +196,7 @@ internal sealed class Acquisition(
             case WaiterResponse.Dropped:
                 return await rejection.DescribeDroppedAsync(request, HasQueued, cancellationToken);
             case WaiterResponse.TooManyWaiters:
-                LeaseResource full = request.Resources[Array.FindIndex(_blocking, document => document.IsFull)];
-                throw new TooManyWaitersException(full.Kind.Name, full.Name, LeaseDocument.MaxWaiters, LeaseDocument.MaxBytes);
+                throw new TooManyWaitersException(request.Resource.Kind.Name, request.Resource.Name, LeaseDocument.MaxWaiters, LeaseDocument.MaxBytes);
             case WaiterResponse.Draining:
                 throw new DrainingException();
             case WaiterResponse.Cancelled:
@@ -222,7 +216,7 @@ internal sealed class Acquisition(
         {
             string session = request.MayWait ? await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline()) : "";
             cancellationToken.ThrowIfCancellationRequested();
-            Task<WaiterEvent> admission = AdmitAsync(session, mayDelay: request.MayWait, cancellationToken);
+            Task<WaiterEvent> admission = AdmitAsync(session, cancellationToken);
 
             // The write hangs while ZooKeeper is unavailable, and must not hold up a drain. So stop waiting for it one second after the
             // drain began. A request that arrives during the drain awaits its write normally: it may still find
@@ -241,33 +235,16 @@ internal sealed class Acquisition(
         }
     }
 
-    /// <summary>
-    /// Tries to take the lease after the waiter was notified that it is next in one of its queues (<see cref="Waiter.IsOffered"/>).
-    /// </summary>
-    private async Task<WaiterEvent> ClaimAsync()
-    {
-        // Another instance may have considered this instance dead, and removed the waiter from some of its queues. AdmitAsync then adds the
-        // waiter to all its queues again, which needs the name of this instance's current ephemeral znode.
-        string session = await instanceLiveness.GetOwnIdAsync(pipelines.NewDeadline());
-        WaiterEvent outcome = await AdmitAsync(session, mayDelay: false, CancellationToken.None);
-
-        // Rejected or TooManyWaiters means that the waiter was removed from a queue and could not join it again. Report the waiter as
-        // dropped, so that it leaves its other queues too.
-        return outcome is WaiterEvent.Rejected or WaiterEvent.TooManyWaiters ? WaiterEvent.Dropped : outcome;
-    }
-
     private async Task<WaiterEvent> WithdrawAsync()
     {
-        (LeaseDocument[] before, LeaseDocument[] after) = await ChangeAsync((document, _) => Admission.Withdraw(document, request.Node));
-        _blocking = after;
-        if (HasLease(before))
+        LeaseChange change = await ChangeAsync(document => Admission.Withdraw(document, request.Node));
+        _blocking = change.After;
+        if (HasLease(change.Before))
         {
             return WaiterEvent.Granted;
         }
 
-        return Array.TrueForAll(before, document => document.WaiterOf(request.Node) is not null)
-            ? WaiterEvent.Completed
-            : WaiterEvent.Dropped;
+        return change.Before.WaiterOf(request.Node) is null ? WaiterEvent.Dropped : WaiterEvent.Completed;
     }
 
     private async Task<WaiterEvent> SuspendAsync()
@@ -282,7 +259,7 @@ internal sealed class Acquisition(
     {
         _waiter.Detach();
         LeaseChange change = await PublishPauseAsync();
-        if (!HasLease(change.Before) && change.After[0].WaiterOf(request.Node) is null)
+        if (!HasLease(change.Before) && change.After.WaiterOf(request.Node) is null)
         {
             _waiter.Notify(WaiterNotification.Dropped);
         }
@@ -292,7 +269,7 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> LeaveAsync()
     {
-        if (HasLease((await ChangeAsync((document, _) => document.Leave(request.Node))).Before))
+        if (HasLease((await ChangeAsync(document => document.Leave(request.Node))).Before))
         {
             // The lease stays in place, so that a retry with the same idempotency key can return it. If no retry comes, it must expire. A
             // lease is tracked by its waiter's instance, not by the instance that granted it, so start tracking it here.
@@ -304,20 +281,20 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> GiveBackAsync()
     {
-        await ChangeAsync((document, i) => document.End(new LeaseEnd(request.Node) { IsSecondary = i > 0 }).Leave(request.Node));
+        await ChangeAsync(document => document.End(new LeaseEnd(request.Node)).Leave(request.Node));
         return WaiterEvent.Completed;
     }
 
-    /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the queues.</summary>
-    private Task<LeaseChange> PublishPauseAsync() => ChangeAsync((document, _) => document.Pause(request.Node, _waiter.IsPaused));
+    /// <summary>Stores the current value of <see cref="LocalWaiter.IsPaused"/> in the queue.</summary>
+    private Task<LeaseChange> PublishPauseAsync() => ChangeAsync(document => document.Pause(request.Node, _waiter.IsPaused));
 
-    private async Task<WaiterEvent> AdmitAsync(string session, bool mayDelay, CancellationToken withdrawal)
+    private async Task<WaiterEvent> AdmitAsync(string session, CancellationToken withdrawal)
     {
         (WaiterEvent outcome, LeaseChange change) = await leaseStore.ChangeAsync(
-            request.Resources,
-            documents => Admission.Decide(_waiter, documents, session),
+            request.Resource,
+            document => Admission.Decide(_waiter, document, session),
             pipelines.NewDeadline(),
-            mayBeDelayed: mayDelay,
+            mayBeDelayed: request.MayWait,
             withdrawal: withdrawal
         );
         _blocking = change.Before;
@@ -331,23 +308,17 @@ internal sealed class Acquisition(
         return outcome == WaiterEvent.Granted ? WaiterEvent.Dropped : outcome;
     }
 
-    /// <summary>Changes all queues of the request in one write, and grants the leases that the change has unblocked.</summary>
-    private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, int, LeaseDocument> change) =>
-        leaseStore.ChangeAsync(
-            request.Resources,
-            documents => [.. documents.Zip(documents.Select(change), (old, next) => ReferenceEquals(old, next) ? old : next.Advance())],
-            pipelines.NewDeadline()
-        );
+    private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) => leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
 
     /// <summary>
-    /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because those queues can show a grant
+    /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because that queue can show a grant
     /// by another instance before the watch event for that grant arrives.
     /// </summary>
-    private bool HasLease(LeaseDocument[] seen)
+    private bool HasLease(LeaseDocument seen)
     {
-        if (_waiter.Lease is null && seen[0].HolderOf(request.Node) is { Grant: null })
+        if (_waiter.Lease is null && seen.HolderOf(request.Node) is { Grant: null })
         {
-            _waiter.NotifyFrom(seen[0], pipelines.SendTimes);
+            _waiter.NotifyFrom(seen, pipelines.SendTimes);
         }
 
         return _waiter.Lease is not null;
@@ -406,7 +377,6 @@ internal sealed class Acquisition(
             _ when _waiter.TryTake(WaiterNotification.LivenessChanged) => WaiterEvent.LivenessChanged,
             { IsDropped: true } => WaiterEvent.Dropped,
             _ when _waiter.TryTake(WaiterNotification.Reconnected) => WaiterEvent.Reconnected,
-            _ when _waiter.TryTake(WaiterNotification.Offered) => WaiterEvent.Offered,
             _ when request.RemainingWait(clock) <= TimeSpan.Zero => WaiterEvent.TimedOut,
             _ when _nextCheck.HasPassed(clock) => WaiterEvent.CheckDue,
             _ => null,

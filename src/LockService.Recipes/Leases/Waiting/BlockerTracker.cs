@@ -22,63 +22,49 @@ internal sealed class BlockerTracker(
     /// this instance's waiters does this.
     /// </summary>
     /// <param name="local">The request.</param>
-    /// <param name="known">The queues, or null to read them and repair what a dead instance has left behind.</param>
-    internal async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument[]? known)
+    /// <param name="known">The queue, or null to read it and repair what a dead instance has left behind.</param>
+    internal async Task TrackHoldersAsync(LocalWaiter local, LeaseDocument? known)
     {
-        LeaseRequest request = local.Request;
-        bool[] isChecker = [.. request.Resources.Select(resource => localWaiters.TryBecomeChecker(local, resource))];
-        if (!isChecker.Contains(true))
+        if (!localWaiters.TryBecomeChecker(local))
         {
             return;
         }
 
         try
         {
-            LeaseDocument[] documents = known ?? await leaseStore.ReadAsync(request.Resources, CancellationToken.None);
-            if (
-                known is null
-                && Array.Exists(documents, document => document.IsNextWithoutOffer(request.Node))
-                && Array.TrueForAll(documents, document => document.IsReadyFor(request.Node))
-            )
+            IEnumerable<string> leases = local.Request.Resource.HolderPaths(known ?? await CheckQueueAsync(local.Request));
+            await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
+            foreach (string lease in leases)
             {
-                // No write notifies a request that is beyond the limit on offers.
-                local.Notify(WaiterNotification.Offered);
-            }
-
-            foreach ((LeaseResource resource, LeaseDocument document) in request.Resources.Zip(documents).Where((_, i) => isChecker[i]))
-            {
-                if (
-                    known is null
-                    && (document.Pages is not null || (document.WaiterOf(request.Node) is null && document.HolderOf(request.Node) is null))
-                )
-                {
-                    // No instance reports a queue or a page that was deleted directly in ZooKeeper, and a write that drops thousands of
-                    // waiters notifies only some. So make the waiters that are missing read the queue again.
-                    HashSet<string> listed = [.. document.Waiters.Select(waiter => waiter.Node)];
-                    localWaiters.Resynchronize(waiter =>
-                        waiter.Request.Resources.Any(other => other.Path == resource.Path) && !listed.Contains(waiter.Request.Node)
-                    );
-                }
-
-                if (known is null && (document.HasUnsavedRemovals || !ReferenceEquals(document.Advance(), document)))
-                {
-                    // The queue has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it
-                    // has probably died, so do that from here.
-                    await recovery.RecoverAsync(resource);
-                }
-
-                IEnumerable<string> leases = resource.HolderPaths(document);
-
-                await znodes.ObserveAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
-                foreach (string lease in leases)
-                {
-                    observer.Prioritize(lease);
-                }
+                observer.Prioritize(lease);
             }
         }
         catch (CoordinationException)
         {
             // The next periodic check tries again.
         }
+    }
+
+    /// <summary>Reads the queue, and catches up on the notifications and grants that are missing.</summary>
+    private async Task<LeaseDocument> CheckQueueAsync(LeaseRequest request)
+    {
+        LeaseResource resource = request.Resource;
+        LeaseDocument document = await leaseStore.ReadAsync(resource, CancellationToken.None);
+        if (document.Pages is not null || (document.WaiterOf(request.Node) is null && document.HolderOf(request.Node) is null))
+        {
+            // No instance reports a queue or a page that was deleted directly in ZooKeeper, and a write that drops thousands of waiters
+            // notifies only some. So make the waiters that are missing read the queue again.
+            HashSet<string> listed = [.. document.Waiters.Select(waiter => waiter.Node)];
+            localWaiters.Resynchronize(waiter => waiter.Request.Resource.Path == resource.Path && !listed.Contains(waiter.Request.Node));
+        }
+
+        if (document.HasUnsavedRemovals || !ReferenceEquals(document.Advance(), document))
+        {
+            // The queue has a dead waiter, or one that could be granted its lease now. The instance that should have dealt with it has
+            // probably died, so do that from here.
+            await recovery.RecoverAsync(resource);
+        }
+
+        return document;
     }
 }

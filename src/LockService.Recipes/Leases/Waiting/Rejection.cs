@@ -6,12 +6,9 @@ using LockService.Store.Reads;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>Builds the result of an acquire request that got no lease: who holds the resource, and when to retry.</summary>
+/// <summary>Builds the result of an acquire request that got no lease.</summary>
 internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, StoreReader store, BatchedReads reads)
 {
-    /// <summary>The upper limit of the suggested retry delay while the resource is held.</summary>
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(5);
-
     /// <summary>
     /// Responds to a waiter that another write removed from its queue, or whose lease ended before this instance saw the grant.
     /// </summary>
@@ -22,8 +19,8 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
     internal async Task<AcquireResult> DescribeDroppedAsync(LeaseRequest request, bool hasQueued, CancellationToken cancellationToken)
     {
         // The latest decision may not show why the waiter was dropped, because the change that dropped it can come later, even within the
-        // same batched write. Read the queues again to choose the right error.
-        LeaseDocument[] seen = await leaseStore.ReadAsync(request.Resources, cancellationToken);
+        // same batched write. Read the queue again to choose the right error.
+        LeaseDocument seen = await leaseStore.ReadAsync(request.Resource, cancellationToken);
 
         if (LimitConflict(request, seen, hasQueued) is { } conflict)
         {
@@ -43,7 +40,7 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
     /// <summary>Responds to a request that could not be granted within its wait time.</summary>
     internal async Task<AcquireResult> DescribeAsync(
         LeaseRequest request,
-        LeaseDocument[] seen,
+        LeaseDocument seen,
         bool hasQueued,
         CancellationToken cancellationToken
     )
@@ -53,27 +50,18 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
             return conflict;
         }
 
-        LockState[] states = await leaseReader.DescribeAsync(
-            [
-                .. request
-                    .Resources.Zip(seen)
-                    .Where((pair, i) => seen.Length == 1 || !pair.Second.Enter(request.WaiterAt(i, "")).Advance().IsReadyFor(request.Node)),
-            ],
-            withWaiters: false,
-            cancellationToken
-        );
-        return new AcquireResult.Held(states, states.Select(RetryAfter).DefaultIfEmpty().Max());
+        return new AcquireResult.Held(await leaseReader.DescribeAsync(request.Resource, seen, withWaiters: false, cancellationToken));
     }
 
     /// <summary>Returns why the semaphore could never satisfy the request, or null if it could.</summary>
-    private static AcquireResult.LimitConflict? LimitConflict(LeaseRequest request, LeaseDocument[] seen, bool hasQueued)
+    private static AcquireResult.LimitConflict? LimitConflict(LeaseRequest request, LeaseDocument seen, bool hasQueued)
     {
         if (request.Options.Permits <= 0)
         {
             return null;
         }
 
-        PermitLimit? limit = seen[0].Limit;
+        PermitLimit? limit = seen.Limit;
         bool isOther = !hasQueued && request.Options.Limit is { } wanted && limit is not null && wanted != limit.Permits;
         return isOther || request.Options.Permits > (limit?.Permits ?? request.Options.Limit ?? 0)
             ? new AcquireResult.LimitConflict(limit?.Permits, hasQueued)
@@ -85,16 +73,4 @@ internal sealed class Rejection(LeaseStore leaseStore, LeaseReader leaseReader, 
         request.Record is { } record
         && (await store.ReadAsync((client, token) => reads.GetDataAsync(client, [record.Path], latest: true, token), cancellationToken))[0]
             is not null;
-
-    /// <summary>
-    /// Suggests a retry delay: the shortest remaining TTL of the holders, capped at 5 s because a holder can release at any time. If a lock
-    /// delay or minimum hold lasts longer, its full remaining time is returned.
-    /// </summary>
-    internal static TimeSpan RetryAfter(LockState state)
-    {
-        TimeSpan held = state.Holders.Select(holder => holder.Remaining ?? s_longestPause).DefaultIfEmpty(TimeSpan.Zero).Min();
-        TimeSpan pause = held < s_longestPause ? held : s_longestPause;
-        TimeSpan closed = state.Closed ?? TimeSpan.Zero;
-        return pause > closed ? pause : closed;
-    }
 }

@@ -12,10 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>
-/// Notifies this instance's waiters when another instance grants them a lease, drops them from a queue, or marks them as next so that they
-/// take the lease themselves (<see cref="Waiter.IsOffered"/>).
-/// </summary>
+/// <summary>Notifies this instance's waiters when another instance grants them a lease or drops them from a queue.</summary>
 /// <remarks>
 /// <para>
 /// The other instance's transaction creates and deletes <c>granted/&lt;lease&gt;</c>. Nothing is stored, but every instance's recursive
@@ -56,7 +53,7 @@ internal sealed class RemoteGrantWatcher(
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
     /// <summary>
-    /// Reads a waiter's queues for notifications that it may have missed. If the session has changed, also points the waiter to the new
+    /// Reads a waiter's queue for notifications that it may have missed. If the session has changed, also points the waiter to the new
     /// session's ephemeral znode (<see cref="Waiter.Session"/>), so that it is not removed as dead. Retries until it succeeds or the waiter
     /// has left, because nothing else would report a missed grant.
     /// </summary>
@@ -69,15 +66,15 @@ internal sealed class RemoteGrantWatcher(
             {
                 Deadline deadline = pipelines.NewDeadline();
                 string session = await liveness.GetOwnIdAsync(deadline);
-                foreach (LeaseResource resource in waiter.Request.Resources.TakeWhile(_ => waiter is { Lease: null, IsDropped: false }))
+                if (waiter is { Lease: null, IsDropped: false })
                 {
-                    (LeaseDocument document, _, _) = await leaseStore.ChangeOneAsync(
-                        resource,
+                    LeaseChange change = await leaseStore.ChangeAsync(
+                        waiter.Request.Resource,
                         current => Rebind(current, waiter.Request.Node, session),
                         deadline,
-                        cancellationToken: stop
+                        stop
                     );
-                    waiter.NotifyFrom(document, pipelines.SendTimes);
+                    waiter.NotifyFrom(change.Before, pipelines.SendTimes);
                 }
 
                 return;
@@ -90,22 +87,17 @@ internal sealed class RemoteGrantWatcher(
     }
 
     /// <summary>
-    /// Reads the waiter's queues after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
+    /// Reads the waiter's queue after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
     /// sent the event, and that server has already applied the transaction.
     /// </summary>
     private async Task ReadAfterNoticeAsync(ZooKeeperClient client, LocalWaiter waiter, CancellationToken stop)
     {
         try
         {
-            string[] paths = [.. waiter.Request.Resources.Select(resource => resource.Path)];
-            NodeData?[] nodes = await reads.GetDataAsync(client, paths, latest: false, stop);
-            foreach ((LeaseResource resource, NodeData? node) in waiter.Request.Resources.Zip(nodes))
-            {
-                waiter.NotifyFrom(
-                    await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop) ?? LeaseDocument.Empty,
-                    pipelines.SendTimes
-                );
-            }
+            LeaseResource resource = waiter.Request.Resource;
+            NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
+            LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
+            waiter.NotifyFrom(document ?? LeaseDocument.Empty, pipelines.SendTimes);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {
@@ -113,11 +105,11 @@ internal sealed class RemoteGrantWatcher(
         }
     }
 
-    /// <returns>Null unless the waiter still refers to an earlier session of this instance.</returns>
-    private static LeaseDocument? Rebind(LeaseDocument document, string node, string session)
+    /// <summary>Updates a waiter that still refers to an earlier session of this instance.</summary>
+    private static LeaseDocument Rebind(LeaseDocument document, string node, string session)
     {
         bool isOutdated = document.WaiterOf(node) is { } stored && stored.Session != session;
-        return isOutdated ? document.Update(node, waiter => waiter with { Session = session }).Advance() : null;
+        return isOutdated ? document.Update(node, waiter => waiter with { Session = session }) : document;
     }
 
     private async Task RunAsync(CancellationToken stop)

@@ -49,18 +49,12 @@ internal static class WaiterStateMachine
             (WaiterState.Joining, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
 
             (WaiterState.Queued, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Queued, WaiterEvent.Offered) => new(WaiterState.Claiming),
             (WaiterState.Queued, WaiterEvent.TimedOut) => new(WaiterState.Withdrawing),
             (WaiterState.Queued, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
             (WaiterState.Queued, WaiterEvent.Draining) => new(WaiterState.Suspending),
             (WaiterState.Queued, WaiterEvent.LivenessChanged) => new(WaiterState.Queued, Task: WaiterTask.PublishLiveness),
             (WaiterState.Queued, WaiterEvent.Reconnected) => new(WaiterState.Queued, Task: WaiterTask.Resynchronize),
-            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckQueues),
-
-            (WaiterState.Claiming, WaiterEvent.Granted) => new(WaiterState.Delivering),
-            (WaiterState.Claiming, WaiterEvent.Enqueued) => new(WaiterState.Queued),
-            (WaiterState.Claiming, WaiterEvent.Contended) => new(WaiterState.Claiming),
-            (WaiterState.Claiming, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
+            (WaiterState.Queued, WaiterEvent.CheckDue) => new(WaiterState.Queued, Task: WaiterTask.CheckQueue),
 
             // A grant that commits before the withdrawal wins, although the wait has timed out.
             (WaiterState.Withdrawing, WaiterEvent.Granted) => new(WaiterState.Delivering),
@@ -111,16 +105,13 @@ internal readonly record struct WaiterTransition(
 /// <summary>The operation that an acquire request is carrying out. The states up to <see cref="Delivering"/> precede the response.</summary>
 internal enum WaiterState
 {
-    /// <summary>Writing: takes the lease if it is free, and otherwise joins the queues if the client is willing to wait.</summary>
+    /// <summary>Writing: takes the lease if it is free, and otherwise joins the queue if the client is willing to wait.</summary>
     Joining,
 
-    /// <summary>Waiting in the queues.</summary>
+    /// <summary>Waiting in the queue.</summary>
     Queued,
 
-    /// <summary>Writing: takes the lease if the waiter is first in all its queues. See <see cref="Waiter.IsOffered"/>.</summary>
-    Claiming,
-
-    /// <summary>Writing: leaves the queues because the wait has timed out.</summary>
+    /// <summary>Writing: leaves the queue because the wait has timed out.</summary>
     Withdrawing,
 
     /// <summary>Writing: pauses the waiter during a drain, so that it cannot be granted a lease after a 503 response.</summary>
@@ -135,10 +126,10 @@ internal enum WaiterState
     /// <summary>Waiting up to 10 s for the disconnected client to retry with the same idempotency key.</summary>
     AwaitingRetry,
 
-    /// <summary>Writing: leaves the queues, and keeps a granted lease for a retry.</summary>
+    /// <summary>Writing: leaves the queue, and keeps a granted lease for a retry.</summary>
     Leaving,
 
-    /// <summary>Writing: leaves the queues, and releases a granted lease.</summary>
+    /// <summary>Writing: leaves the queue, and releases a granted lease.</summary>
     GivingBack,
 
     Done,
@@ -150,7 +141,7 @@ internal enum WaiterEvent
     /// <summary>This or another instance has granted the lease.</summary>
     Granted,
 
-    /// <summary>The waiter is in all its queues, and must wait.</summary>
+    /// <summary>The waiter is in the queue, and must wait.</summary>
     Enqueued,
 
     /// <summary>The resource is not available and the client does not wait, or the semaphore can never satisfy the request.</summary>
@@ -173,11 +164,6 @@ internal enum WaiterEvent
 
     /// <summary>The operation failed. The waiter may be in a queue or hold the lease.</summary>
     Failed,
-
-    /// <summary>
-    /// The waiter is next in one of its queues, and must try to take the lease itself. See <see cref="Waiter.IsOffered"/>.
-    /// </summary>
-    Offered,
 
     /// <summary>
     /// Another write removed the waiter from a queue: a retry with the same key replaced it, its instance was considered dead, or the
@@ -204,7 +190,7 @@ internal enum WaiterEvent
     /// <summary>The ZooKeeper connection or session was lost and is back, so watch events may have been missed.</summary>
     Reconnected,
 
-    /// <summary>The periodic check of the queues is due.</summary>
+    /// <summary>The periodic check of the queue is due.</summary>
     CheckDue,
 }
 
@@ -234,14 +220,14 @@ internal enum WaiterTask
     /// <summary>Tracks the expiry of the holders that block the waiter, in case the instance that granted their leases dies.</summary>
     TrackHolders,
 
-    /// <summary>Reads the queues again, tracks their holders, and makes any grant that a dead instance left undone.</summary>
-    CheckQueues,
+    /// <summary>Reads the queue again, tracks its holders, and makes any grant that a dead instance left undone.</summary>
+    CheckQueue,
 
     /// <summary>Stores whether the waiter is paused, so that other instances skip it or stop skipping it.</summary>
     PublishLiveness,
 
     /// <summary>
-    /// Reads the queues for missed notifications, and points the waiter to the ephemeral znode of the instance's current session.
+    /// Reads the queue for missed notifications, and points the waiter to the ephemeral znode of the instance's current session.
     /// </summary>
     Resynchronize,
 }

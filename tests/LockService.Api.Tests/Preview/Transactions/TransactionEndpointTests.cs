@@ -180,9 +180,9 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Multilock_lease_can_be_released_in_both_branches()
+    public async Task Lease_can_be_released_in_both_branches()
     {
-        Answer lease = await fixture.Caller.PostAsync("/v1/multilocks/acquire", $$"""{"locks":[{"name":"{{_name}}"}]}""");
+        Answer lease = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire");
         string release = $$"""{ "release": { "leaseId": "{{lease.Expect(200).Text("leaseId")}}" } }""";
 
         (await RunAsync($$"""{ "then": [{{release}}], "else": [{{release}}] }""")).Expect(200);

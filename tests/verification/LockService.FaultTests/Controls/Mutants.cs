@@ -42,7 +42,7 @@ internal static class Mutants
             Name = "exclusive-grant-despite-readers",
             Guard = "An exclusive lease is granted only when no holder remains, including shared holders.",
             Checker = "exclusion",
-            Edits = [new(LeaseDocument, "_ => holders.Count == 0,", "_ => holders.TrueForAll(holder => holder.Mode == LockMode.Shared),")],
+            Edits = [new(LeaseDocument, "_ => Holders.Length == 0,", "_ => Array.TrueForAll(Holders, holder => holder.Mode == LockMode.Shared),")],
         },
         new()
         {
@@ -99,7 +99,7 @@ internal static class Mutants
             Guard = "A lease is granted to another instance's waiter only if that instance is still alive.",
             Checker = "log",
             Nemeses = [(InstanceNemeses.Kill, 1)],
-            Edits = [new(LeaseNodes, "if (requiresLiveInstance)", "if (!requiresLiveInstance)")],
+            Edits = [new(LeaseNodes, """write.Check($"{InstanceLiveness.PathOf(options.Root)}/{grant.Session}", -1);""", "")],
         },
         new()
         {
@@ -110,8 +110,8 @@ internal static class Mutants
             [
                 new(
                     Recipes + "Leases/Termination/LeaseTerminator.cs",
-                    "return age < holder.MinHoldMs ? end with",
-                    "return age < 0 ? end with"
+                    "return age < holder.MinHoldMs ?",
+                    "return age < 0 ?"
                 ),
             ],
         },
@@ -287,10 +287,7 @@ internal static class Mutants
     /// is true.
     /// </summary>
     internal static Edit[] OvertakenIf(string condition) =>
-        [
-            new(LeaseDocument, "!Fits(first, [.. Holders])", "Waiters.Length == 0"),
-            new(LeaseDocument, "isOpen &= isNext || waiter.IsPaused;", $"isOpen &= isNext || waiter.IsPaused || {condition};"),
-        ];
+        [new(LeaseDocument, "Array.Find(Waiters, waiter => !waiter.IsPaused", $"Array.Find(Waiters, waiter => (Fits(waiter) || !({condition})) && !waiter.IsPaused")];
 
     internal static IReadOnlyList<Mutant> All { get; } = [.. s_locks, .. s_changes, .. s_recovery, .. s_queues, .. s_groups, .. s_barriers];
 }

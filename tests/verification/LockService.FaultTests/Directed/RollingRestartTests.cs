@@ -81,12 +81,10 @@ public sealed class RollingRestartTests
     /// <returns>The leases that are still held.</returns>
     private static async Task<List<Held>> RecreateEverythingAsync(Requests service)
     {
-        var locks = new[] { new { name = "both-a" }, new { name = "both-b" } };
         (string Resource, string Take, string End, object Body)[] kinds =
         [
             ("/v1/locks/alone", "/acquire", "/release", new { ttlMs = TtlMs }),
             ("/v1/locks/bound", "/acquire", "/release", new { ttlMs = TtlMs }),
-            ("/v1/multilocks", "/acquire", "/release", new { locks, ttlMs = TtlMs }),
             ("/v1/semaphores/seats", "/acquire", "/release", new { limit = 1, ttlMs = TtlMs }),
             ("/v1/elections/board", "/campaign", "/resign", new { candidate = "first", ttlMs = TtlMs }),
             ("/v1/once/prices", "", "/release", new { ttlMs = TtlMs }),

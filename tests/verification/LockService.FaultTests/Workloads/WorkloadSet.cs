@@ -18,7 +18,6 @@ internal static class WorkloadSet
         return
         [
             new LockFaultWorkload(newCaller(), logs, start, seed),
-            new MultiLockFaultWorkload(newCaller(), logs, start, seed),
             new ElectionFaultWorkload(newCaller(), start, seed),
             new SemaphoreFaultWorkload(newCaller(), logs, start, seed),
             new GroupFaultWorkload(newCaller(), start, seed),

@@ -6,12 +6,13 @@ using LockService.Store.Requests;
 
 namespace LockService.Simulation.Workloads;
 
-/// <summary>A lease on a lock, on several locks, on the leadership of an election, or on semaphore permits.</summary>
+/// <summary>A lease on a lock, on the leadership of an election, or on semaphore permits.</summary>
 internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited);
 
-/// <summary>The resource that a client requests. Subclasses adapt locks, multi-locks, elections and semaphores to one interface.</summary>
-/// <param name="Locks">The resource names to record in the history, and whether each is shared.</param>
-internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
+/// <summary>The resource that a client requests. Subclasses adapt locks, elections and semaphores to one interface.</summary>
+/// <param name="Name">The resource's name.</param>
+/// <param name="Shared">Whether other clients may hold the resource at the same time.</param>
+internal abstract record Prize(string Name, bool Shared)
 {
     /// <summary>How long the resource stays unavailable after the lease expires.</summary>
     internal TimeSpan LockDelay { get; init; }
@@ -46,7 +47,7 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
     private protected static Lease Of(LockGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }
 
-internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shared)])
+internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted) =>
         await service.Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted) switch
@@ -87,35 +88,7 @@ internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shar
         service.Locks.ReleaseAsync(Name, leaseId, key);
 }
 
-internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Locks) : Prize(Locks)
-{
-    internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
-    {
-        LockMember[] members =
-        [
-            .. Locks.Select(member => new LockMember(member.Name, member.Shared ? LockMode.Shared : LockMode.Exclusive)),
-        ];
-        return await service.MultiLocks.AcquireAsync(members, options, aborted) switch
-        {
-            AcquireResult.Granted(var grant) => Of(grant),
-            AcquireResult.Held => null,
-            _ => Ended,
-        };
-    }
-
-    internal override async Task<Lease?> RenewAsync(
-        Coordination service,
-        string leaseId,
-        TimeSpan? ttl,
-        KeyedRequest? key,
-        CancellationToken aborted
-    ) => await service.MultiLocks.RenewAsync(leaseId, ttl, key, aborted) is { } grant ? Of(grant) : null;
-
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.MultiLocks.ReleaseAsync(leaseId, key);
-}
-
-internal sealed record Lead(string Name) : Prize([(Name, false)])
+internal sealed record Lead(string Name) : Prize(Name, false)
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {
@@ -148,7 +121,7 @@ internal sealed record Lead(string Name) : Prize([(Name, false)])
     private static Lease Of(Leadership lead) => new(lead.LeaseId, lead.Term, lead.Ttl, lead.Waited);
 }
 
-internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)])
+internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {

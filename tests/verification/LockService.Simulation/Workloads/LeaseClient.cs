@@ -9,9 +9,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.Simulation.Workloads;
 
-/// <summary>
-/// Acquires, renews and releases leases, and records the operations. A multi-lock operation is recorded once for each of its locks.
-/// </summary>
+/// <summary>Acquires, renews and releases leases, and records the operations.</summary>
 internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFeatures features, string name)
 {
     /// <summary>The prefix of the configuration keys that are bound to leases.</summary>
@@ -33,7 +31,8 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         var wanted = new LockOperation
         {
             Call = LockCall.Acquire,
-            Lock = prize.Locks[0].Name,
+            Lock = prize.Name,
+            Shared = prize.Shared,
             Owner = string.Create(CultureInfo.InvariantCulture, $"{name}-{++_owners}"),
             Invoked = history.Now,
             Completed = default,
@@ -57,7 +56,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             answer = await AskAsync(prize, wanted, insists, repeats: true, CancellationToken.None);
         }
 
-        return new Held(prize, Record(prize, wanted with { HungUp = insists ? null : hungUp }, answer));
+        return new Held(prize, Record(wanted with { HungUp = insists ? null : hungUp }, answer));
 
         void HangUp()
         {
@@ -81,7 +80,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             answer = await RenewOnceAsync(wanted.Instance, held, ttl, key, repeats: true);
         }
 
-        Record(held.Prize, wanted, answer);
+        Record(wanted, answer);
     }
 
     /// <summary>Releases a lease.</summary>
@@ -98,7 +97,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             answer = await ReleaseOnceAsync(++instance, held, insists, repeats: true);
         }
 
-        Record(held.Prize, wanted, answer);
+        Record(wanted, answer);
     }
 
     /// <summary>Binds a new configuration key to a lease. The key must be gone at the end of the run.</summary>
@@ -177,7 +176,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     {
         LockOperation grant = held.Operation;
         Answer<bool> answer = await cluster.Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
-            new Answer<bool>(Answer<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Locks[0].Name, grant.Token, aborted))
+            new Answer<bool>(Answer<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Name, grant.Token, aborted))
         );
         if (answer is { Outcome: CallOutcome.Done, Value: false } && history.Now < grant.Deadline)
         {
@@ -254,7 +253,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         };
 
     /// <summary>Records an operation. Durations are shortened by the maximum clock drift, as a careful client would do.</summary>
-    private LockOperation Record(Prize prize, LockOperation wanted, Answer<Lease> answer)
+    private LockOperation Record(LockOperation wanted, Answer<Lease> answer)
     {
         double certain = 1 - cluster.Drift;
         LockOperation told = wanted with
@@ -276,32 +275,15 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             };
         }
 
-        foreach ((string lockName, bool shared) in prize.Locks)
-        {
-            LockOperation one =
-                prize.Locks.Count == 1
-                    ? told with
-                    {
-                        Shared = shared,
-                    }
-                    : told with
-                    {
-                        Lock = lockName,
-                        Shared = shared,
-                        Owner = $"{told.Owner}/{lockName}",
-                        LeaseId = $"{told.LeaseId}/{lockName}",
-                    };
-            history.Add(one);
-            cluster.Tell("client", one.ToString());
-        }
-
+        history.Add(told);
+        cluster.Tell("client", told.ToString());
         return told;
     }
 }
 
 /// <summary>The result of an acquire.</summary>
 /// <param name="Prize">The requested resource.</param>
-/// <param name="Operation">The recorded operation. For a multi-lock it has the real lease id, not the per-lock ids in the history.</param>
+/// <param name="Operation">The recorded operation.</param>
 internal sealed record Held(Prize Prize, LockOperation Operation)
 {
     internal string LeaseId => Operation.LeaseId;

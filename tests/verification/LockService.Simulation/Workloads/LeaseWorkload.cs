@@ -7,7 +7,7 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>
-/// The workload for locks, multi-locks, elections and semaphores. Clients acquire in shared and exclusive mode, with and without waiting.
+/// The workload for locks, elections and semaphores. Clients acquire in shared and exclusive mode, with and without waiting.
 /// They also disconnect, retry with an idempotency key, renew concurrently through other instances, and stall until their lease has expired
 /// before they write to a fenced store and release. Each run uses another combination of options (<see cref="LeaseFeatures"/>).
 /// </summary>
@@ -40,7 +40,7 @@ internal sealed class LeaseWorkload : IWorkload
         _features = new LeaseFeatures(_random);
         cluster.Tell(name, _features.ToString());
         _client = new LeaseClient(cluster, _history, _features, name);
-        int count = kind == LeaseKind.Several ? _random.Next(2, 6) : _random.Next(1, 4);
+        int count = _random.Next(1, 4);
         _names = [.. Enumerable.Range(0, count).Select(number => string.Create(CultureInfo.InvariantCulture, $"{name}-{number}"))];
         _setter = kind == LeaseKind.Permits ? new PermitSetter(cluster, _history, _names) : null;
         _stores = _names.ToDictionary(name => name, _ => new FencedStore(fenced: true));
@@ -49,7 +49,7 @@ internal sealed class LeaseWorkload : IWorkload
     public async Task RunAsync()
     {
         await (_setter?.BeginAsync() ?? Task.CompletedTask);
-        Task looking = _kind == LeaseKind.Several ? Task.CompletedTask : _setter?.RunAsync(() => _isOver) ?? LookAsync();
+        Task looking = _kind == LeaseKind.Jobs ? Task.CompletedTask : _setter?.RunAsync(() => _isOver) ?? LookAsync();
         await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(3, 25))));
         _isOver = true;
         await looking;
@@ -90,9 +90,9 @@ internal sealed class LeaseWorkload : IWorkload
             new Dictionary<string, double>()
         );
 
-        // Limit the delay from an expiry to the next grant only for single locks. For the other kinds, the next waiter can have a valid
-        // reason to keep waiting, such as needing another lock as well.
-        yield return _kind == LeaseKind.Single
+        // Limit the delay from an expiry to the next grant only for plain locks. Otherwise the next waiter can have a valid reason to keep
+        // waiting, such as a lock delay.
+        yield return _kind == LeaseKind.Locks
             ? LeaseChecker.Check(
                 _history,
                 faults.Allow(_cluster.Drift, _cluster.Distance),
@@ -111,14 +111,14 @@ internal sealed class LeaseWorkload : IWorkload
             yield return LockLogChecker.Check(LogOf(folder), $"{_cluster.Options.Root}/{folder}", _history);
         }
 
-        if (_kind == LeaseKind.Several)
+        if (_kind == LeaseKind.Jobs)
         {
             // Minimum hold times are measured on the clock that all instances share. The 300 ms tolerance covers clock drift, and the fact
             // that the instances' estimates of that clock differ after faults.
             yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300), FindLateDeliveries());
         }
 
-        if (_kind == LeaseKind.Single)
+        if (_kind == LeaseKind.Locks)
         {
             yield return FifoChecker.Check(
                 _history,
@@ -205,19 +205,12 @@ internal sealed class LeaseWorkload : IWorkload
             case LeaseKind.Permits:
                 int permits = _random.Next(3) == 0 ? _random.Next(1, PermitSetter.Most + 1) : 1;
                 return new SomePermits(name, permits) { Permits = permits };
-            case LeaseKind.Several when _random.Next(100) < _features.MultiLockPercent:
-                string[] names = [.. _names];
-                _random.Shuffle(names);
-                return new SeveralLocks([.. names.Take(_random.Next(2, 5)).Select(name => (name, _random.Next(10) < 3))])
-                {
-                    LockDelay = _features.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
-                };
             default:
-                return new SingleLock(name, _random.Next(10) < 3)
+                return new NamedLock(name, _random.Next(10) < 3)
                 {
                     IsReacquired = _random.Next(3) == 0,
-                    MinHold =
-                        _kind == LeaseKind.Several && _features.MinHolds && _random.Next(4) == 0 ? Between(2_000, 6_000) : TimeSpan.Zero,
+                    LockDelay = _kind == LeaseKind.Jobs && _features.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
+                    MinHold = _kind == LeaseKind.Jobs && _random.Next(100) < _features.MinHoldPercent ? Between(1, _random.Next(2) == 0 ? 20 : 6_000) : TimeSpan.Zero,
                 };
         }
     }
@@ -242,14 +235,8 @@ internal sealed class LeaseWorkload : IWorkload
     private async Task HoldAsync(Held held)
     {
         LockOperation grant = held.Operation;
-        (FencedStore Store, ImmutableList<long> Content)[] read =
-        [
-            .. held
-                .Prize.Locks.Where(member => !member.Shared)
-                .Select(member => (_stores[member.Name], _stores[member.Name].Read(grant.Token)))
-                .Where(entry => entry.Item2 is not null)
-                .Select(entry => (entry.Item1, entry.Item2!)),
-        ];
+        FencedStore store = _stores[grant.Lock];
+        ImmutableList<long>? read = grant.Shared ? null : store.Read(grant.Token);
         bool releases = true;
         switch (_random.Next(20))
         {
@@ -275,7 +262,7 @@ internal sealed class LeaseWorkload : IWorkload
                 await Task.Delay(last > TimeSpan.Zero ? last : TimeSpan.Zero, _cluster.Outside.Clock);
                 await _client.RenewAsync(held);
                 break;
-            case 4 when _kind is LeaseKind.Single or LeaseKind.Several:
+            case 4 when _kind is LeaseKind.Locks or LeaseKind.Jobs:
                 await _client.VerifyAsync(held);
                 break;
             case 5:
@@ -286,7 +273,11 @@ internal sealed class LeaseWorkload : IWorkload
                 break;
         }
 
-        Array.ForEach(read, entry => entry.Store.Write(grant.Token, entry.Content));
+        if (read is not null)
+        {
+            store.Write(grant.Token, read);
+        }
+
         if (releases)
         {
             await _client.ReleaseAsync(held, insists: _features.NextIsKeyed());
@@ -317,11 +308,11 @@ internal sealed class LeaseWorkload : IWorkload
 /// <summary>The kind of resource that a <see cref="LeaseWorkload"/> uses.</summary>
 internal enum LeaseKind
 {
-    /// <summary>Single locks.</summary>
-    Single,
+    /// <summary>Plain locks.</summary>
+    Locks,
 
-    /// <summary>Multi-locks, mixed with single-lock requests for the same locks.</summary>
-    Several,
+    /// <summary>Locks with lock delays and minimum hold times.</summary>
+    Jobs,
 
     /// <summary>Leadership of an election.</summary>
     Lead,

@@ -5,7 +5,8 @@ internal enum WorkloadKind
 {
     Locks,
 
-    MultiLocks,
+    /// <summary>Locks with lock delays and minimum hold times.</summary>
+    Jobs,
 
     Elections,
 
