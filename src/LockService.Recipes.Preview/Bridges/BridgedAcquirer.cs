@@ -193,7 +193,6 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     internal Task ReleaseAsync(LeaseRequest request, int version) =>
         terminator.EndAsync(
             request.Lease,
-            request.Template,
             new LeaseEnd(request.Node, Version: version) { Reopens = true },
             pipelines.NewDeadline()
         );

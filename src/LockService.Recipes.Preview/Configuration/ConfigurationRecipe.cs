@@ -307,7 +307,7 @@ internal sealed class ConfigurationRecipe(
         );
 
     private LeaseParticipant EnlistLease(string leaseId) =>
-        terminator.Enlist(Lease.Parse(options.Root, leaseId) ?? throw new LeaseEndedException(), queue: null);
+        terminator.Enlist(Lease.Parse(options.Root, leaseId) ?? throw new LeaseEndedException());
 
     /// <summary>The decision on a rollback. <paramref name="Newest"/> is null if the rollback is rejected.</summary>
     private readonly record struct RollBack(bool ConditionHolds, StoredVersion? Newest);

@@ -1,3 +1,5 @@
+using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Termination;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -17,7 +19,7 @@ internal static class GroupRegistration
         services.AddSingleton<JoinTracker>();
         services.AddSingleton<EmptyGroupCleanup>();
         services.AddSingleton<MemberLeases>();
-        services.AddSingleton<EndUnqueuedLease>(provider => provider.GetRequiredService<MemberLeases>().EndAsync);
-        services.AddSingleton<UnqueuedLeaseEnded>(provider => provider.GetRequiredService<MemberLeases>().OnEnded);
+        services.AddKeyedSingleton<ILeaseTerminator>(LeaseKind.Group.Name, (provider, _) => provider.GetRequiredService<MemberLeases>());
+        services.AddSingleton<ILeaseScanner, MemberScanner>();
     }
 }

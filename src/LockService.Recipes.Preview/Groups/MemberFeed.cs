@@ -103,7 +103,7 @@ internal sealed class MemberFeed(LeaseObserver observer, TimeProvider clock, Lea
     {
         if (_nextPrioritization.HasPassed(clock))
         {
-            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
+            _nextPrioritization = Deadline.After(LeaseObserver.PriorityRefreshInterval, clock);
             foreach ((MemberRecord record, _) in _members.Values)
             {
                 observer.Prioritize(group.Child(record.Lease));

@@ -1,6 +1,7 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
@@ -19,18 +20,25 @@ namespace LockService.Recipes.Preview.Groups;
 internal sealed class MemberLeases(
     LeaseObserver observer,
     LeaseBindingsReader bindings,
+    LeaseReader leaseReader,
     LeaseMetrics metrics,
     StoreReader store,
     TransactionRunner transactions,
     EmptyGroupCleanup emptyGroups,
     CoordinationOptions options
-)
+) : ILeaseTerminator
 {
-    /// <inheritdoc cref="EndUnqueuedLease"/>
-    internal async Task<bool> EndAsync(Lease lease, LeaseRecord record, LeaseEnd end, IdempotencyRecord? outcome, Deadline deadline)
+    public async Task<bool> EndAsync(Lease lease, LeaseEnd end, Deadline deadline, IdempotencyRecord? record = null)
     {
-        var deletion = new MemberDeletion(observer, bindings, store, options.Root, lease, record, end);
-        if (await transactions.RunAsync([deletion], () => deletion.IsPossible, write => outcome?.AddTo(write, "true"u8), deadline) is null)
+        // The lease's znode names the znode that reserves the member's name.
+        HeldLease? held = observer.Known(lease.Path)?.Content as HeldLease ?? (await leaseReader.FindAsync([lease], deadline))[0]?.Held;
+        if (held is null)
+        {
+            return false;
+        }
+
+        var deletion = new MemberDeletion(observer, bindings, store, options.Root, lease, held.Record, end);
+        if (await transactions.RunAsync([deletion], () => deletion.IsPossible, write => record?.AddTo(write, "true"u8), deadline) is null)
         {
             return false;
         }
@@ -39,11 +47,43 @@ internal sealed class MemberLeases(
         return true;
     }
 
+    /// <summary>Creates the participant through which a transaction can release a member's lease.</summary>
+    internal LeaseParticipant Enlist(Lease lease) => new MemberParticipant(this, bindings, lease);
+
     /// <summary>Records that a member's lease has ended, and schedules the deletion of the group in case it is now empty.</summary>
-    internal void OnEnded(Lease lease, LeaseEnd end)
+    private void OnEnded(Lease lease, LeaseEnd end)
     {
         metrics.Ended(lease.Resource.Path, end, observer.Forget(lease.Path));
         emptyGroups.Schedule(lease.Resource.Path);
+    }
+
+    private sealed class MemberParticipant(MemberLeases members, LeaseBindingsReader bindings, Lease lease) : LeaseParticipant(bindings, lease)
+    {
+        internal override void AddTo(AtomicWrite write)
+        {
+            base.AddTo(write);
+            if (IsReleased)
+            {
+                Bound?.AddTo(write);
+                foreach (string path in Record!.NodesOf(Lease.Path))
+                {
+                    write.Delete(path, -1);
+                }
+            }
+        }
+
+        internal override void OnCommitted(CommitResult written)
+        {
+            if (IsReleased)
+            {
+                members.OnEnded(Lease, new LeaseEnd(Lease.Node));
+            }
+        }
+
+        protected override void Release()
+        {
+            // No document lists a member's lease.
+        }
     }
 
     /// <summary>The deletion of a member's znodes, as the only participant of a transaction.</summary>

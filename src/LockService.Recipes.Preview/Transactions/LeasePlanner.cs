@@ -4,6 +4,7 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Locks;
+using LockService.Recipes.Preview.Groups;
 using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
@@ -13,6 +14,7 @@ namespace LockService.Recipes.Preview.Transactions;
 /// <summary>Adds the participants for leases, locks and elections to a transaction. Malformed lease ids get no participant.</summary>
 internal sealed class LeasePlanner(
     LeaseTerminator terminator,
+    MemberLeases members,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
     StoreReader store,
@@ -28,8 +30,7 @@ internal sealed class LeasePlanner(
     {
         foreach (Lease lease in leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>())
         {
-            // A group has no document.
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, lease.Resource.Kind.HasQueue ? AddDocument(lease.Resource) : null));
+            parts.GetOrAdd(PartKind.Lease, lease.Path, () => lease.Resource.Kind == LeaseKind.Group ? members.Enlist(lease) : terminator.Enlist(lease, AddDocument(lease.Resource)));
         }
 
         DocumentParticipant<LeaseDocument?, bool> AddDocument(LeaseResource resource) =>
@@ -40,7 +41,7 @@ internal sealed class LeasePlanner(
     {
         if (Lease.Parse(options.Root, leaseId) is { } lease)
         {
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease, queue: null));
+            parts.GetOrAdd(PartKind.Lease, lease.Path, () => terminator.Enlist(lease));
         }
     }
 

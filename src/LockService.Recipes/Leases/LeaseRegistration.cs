@@ -25,8 +25,8 @@ internal static class LeaseRegistration
         services.AddSingleton<DeletionWatcher>();
         services.AddSingleton<LeaseTimes>();
         services.AddSingleton<LeaseSweeps>();
-        services.AddSingleton<Func<LeaseKind, LeaseSweep>>(provider =>
-            kind => ActivatorUtilities.CreateInstance<LeaseSweep>(provider, kind)
+        services.AddSingleton<Func<ILeaseScanner, LeaseSweep>>(provider =>
+            scanner => ActivatorUtilities.CreateInstance<LeaseSweep>(provider, scanner)
         );
         services.AddSingleton<IExpiryHandler, LeaseExpiry>();
         services.AddSingleton<OverdueLeases>();
@@ -59,6 +59,13 @@ internal static class LeaseRegistration
             services.AddKeyedSingleton<Lessor>(kind.Name);
         }
 
+        services.AddSingleton<Func<LeaseKind, ILeaseTerminator>>(provider => kind => provider.GetRequiredKeyedService<ILeaseTerminator>(kind.Name));
+        foreach (LeaseKind kind in LeaseKind.Queued)
+        {
+            services.AddKeyedSingleton<ILeaseTerminator>(kind.Name, (provider, _) => provider.GetRequiredService<LeaseTerminator>());
+            services.AddSingleton<ILeaseScanner>(provider => ActivatorUtilities.CreateInstance<QueueScanner>(provider, kind));
+        }
+
         // Lazy breaks a dependency cycle: the LeaseStore needs the expiry tracking for each lease that it writes, and the expiry handler
         // needs the LeaseStore to end an expired lease.
         services.AddSingleton(provider => new Lazy<IExpiryHandler>(provider.GetRequiredService<IExpiryHandler>));
@@ -72,9 +79,5 @@ internal static class LeaseRegistration
         // Previews replace these defaults.
         services.AddSingleton(new AcquireOverride(_ => null));
         services.AddSingleton<ExternalHolderReader>((_, _, state, _) => Task.FromResult(state));
-        services.AddSingleton<EndUnqueuedLease>(
-            (lease, _, _, _, _) => throw new NotSupportedException($"This build has no {lease.Resource.Kind.Folder}.")
-        );
-        services.AddSingleton<UnqueuedLeaseEnded>((_, _) => { });
     }
 }

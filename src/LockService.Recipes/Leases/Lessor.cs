@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Store;
@@ -14,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace LockService.Recipes.Leases;
 
 /// <summary>
-/// Grants, renews and ends the leases on one kind of resource. The recipes are built on it, and read through <see cref="LeaseReader"/>. It
+/// Grants, renews and ends the leases on one kind of resource. The recipes are built on it, and read through <see cref="Reading.LeaseReader"/>. It
 /// is a thread-safe, keyed service, whose key is the <see cref="LeaseKind.Name"/>.
 /// </summary>
 /// <remarks>
@@ -52,8 +51,7 @@ internal sealed class Lessor(
     Acquirer acquirer,
     AcquireOverride findOverride,
     Renewer renewer,
-    LeaseReader leaseReader,
-    LeaseTerminator terminator,
+    [FromKeyedServices] ILeaseTerminator terminator,
     ForceRelease forceRelease,
     IdempotentRequests idempotency,
     LeaseMetrics metrics,
@@ -168,15 +166,7 @@ internal sealed class Lessor(
     private Task<bool> EndAsync(Lease? lease, LeaseEnd end, KeyedRequest? key) =>
         idempotency.RunAsync(
             key?.WithReserve().AsSingleWrite(),
-            async (record, deadline) =>
-            {
-                if (lease is null || await leaseReader.FindForReleaseAsync(lease, deadline) is not { } held)
-                {
-                    return false;
-                }
-
-                return await terminator.EndAsync(lease, held, end, deadline, record);
-            },
+            async (record, deadline) => lease is not null && await terminator.EndAsync(lease, end with { Node = lease.Node }, deadline, record),
             _ => true
         );
 

@@ -31,7 +31,7 @@ namespace LockService.Recipes.Locks;
 /// </remarks>
 internal sealed class ManyLeases(
     Renewer renewer,
-    LeaseTerminator terminator,
+    Func<LeaseKind, ILeaseTerminator> terminatorOf,
     IdempotentRequests idempotency,
     CommitPipelines pipelines,
     CoordinationOptions options,
@@ -124,7 +124,7 @@ internal sealed class ManyLeases(
                 Lease?[] ended = await batches.ServeAsync(
                     asked,
                     async seen =>
-                        await terminator.EndAsync(seen.Lease, seen.Held.Record, new LeaseEnd(seen.Lease.Node), deadline)
+                        await terminatorOf(seen.Lease.Resource.Kind).EndAsync(seen.Lease, new LeaseEnd(seen.Lease.Node), deadline)
                             ? seen.Lease
                             : null,
                     deadline

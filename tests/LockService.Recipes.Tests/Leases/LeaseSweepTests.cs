@@ -162,7 +162,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
             {
                 ScannedPerSweep = 1,
             },
-            LeaseKind.Lock
+            _here.Get<IEnumerable<ILeaseScanner>>().First(scanner => scanner.Kind == LeaseKind.Lock)
         );
         await Task.WhenAll(
             Enumerable.Range(0, 5).Select(i => TestInstances.GrantedAsync(_here.Locks.AcquireAsync($"mine-{i}", s_long, default)))
@@ -185,7 +185,7 @@ public sealed class LeaseSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         {
             await using Coordination here = site.StartWithoutUpkeep();
             var table = here.Get<LeaseObserver>();
-            for (int i = 0; i < LeaseTable.MaxFullyCached; i++)
+            for (int i = 0; i < LeaseObserver.MaxFullyCached; i++)
             {
                 table.Observe($"/lockservice/locks/other/{i}", 0, s_long.Ttl, here.Get<IExpiryHandler>());
             }

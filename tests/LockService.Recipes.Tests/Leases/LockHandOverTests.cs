@@ -215,13 +215,12 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await instance.Locks.AcquireAsync("other", s_try with { Key = Key("used") }, default);
         LockGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
         Lease lease = Lease.Parse("/lockservice", held.LeaseId)!;
-        LeaseRecord present = await instance.Direct.RecordAsync("report");
         var records = new List<IdempotencyRecord>();
 
         Assert.Null(
             await instance.Get<Renewer>().RenewAsync(lease, new RenewTerms(null), Used(), instance.Pipelines.NewDeadline(), default)
         );
-        await instance.Get<LeaseTerminator>().EndAsync(lease, present, new LeaseEnd(lease.Node), instance.Pipelines.NewDeadline(), Used());
+        await instance.Get<LeaseTerminator>().EndAsync(lease, new LeaseEnd(lease.Node), instance.Pipelines.NewDeadline(), Used());
         Assert.Single(await _instances.ContendersAsync("report"));
         Assert.IsType<AcquireResult.Ended>(await AcquireAsync("free", s_wait));
         Assert.Empty(await _instances.ContendersAsync("free"));

@@ -44,8 +44,7 @@ public sealed class LockRaceTests
                     .Get<LeaseTerminator>()
                     .EndAsync(
                         lease,
-                        seen.Held.Record,
-                        new LeaseEnd("", LockEventType.Expired, seen.Version),
+                        new LeaseEnd(lease.Node, LockEventType.Expired, seen.Version),
                         observing.Get<CommitPipelines>().NewDeadline()
                     )
             );

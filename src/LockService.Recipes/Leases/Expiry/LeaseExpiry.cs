@@ -13,10 +13,8 @@ namespace LockService.Recipes.Leases.Expiry;
 /// lease.
 /// </summary>
 internal sealed class LeaseExpiry(
-    LeaseStore leaseStore,
-    LeaseTerminator terminator,
+    Func<LeaseKind, ILeaseTerminator> terminatorOf,
     WaiterRecovery recovery,
-    LeaseBindingsReader bindings,
     CommitPipelines pipelines
 ) : IExpiryHandler
 {
@@ -36,22 +34,6 @@ internal sealed class LeaseExpiry(
         }
 
         var end = new LeaseEnd(lease.Node, LockEventType.Expired, node.Stat.Version);
-        bool hasEnded = await terminator.EndAsync(lease, LeaseRecord.Parse(node.Data)!, end, pipelines.NewDeadline());
-        if (!hasEnded && lease.Resource.Kind.HasQueue)
-        {
-            await RemoveStrayAsync(lease, node.Stat.Version);
-        }
-    }
-
-    /// <summary>Deletes an expired lease znode if its queue does not list it.</summary>
-    private async Task RemoveStrayAsync(Lease lease, int version)
-    {
-        LeaseDocument document = await leaseStore.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None);
-        if (document.HolderOf(lease.Node) is null)
-        {
-            var write = new AtomicWrite(lease.Resource.Path);
-            (await bindings.ReadAsync(lease.Path, pipelines.NewDeadline())).AddTo(write);
-            await pipelines.CommitAsync(write.Delete(lease.Path, version), CancellationToken.None);
-        }
+        await terminatorOf(lease.Resource.Kind).EndAsync(lease, end, pipelines.NewDeadline());
     }
 }

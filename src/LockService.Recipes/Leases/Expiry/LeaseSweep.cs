@@ -1,14 +1,10 @@
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Persistence;
-using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Documents;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Sweeping;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Expiry;
 
@@ -23,25 +19,18 @@ namespace LockService.Recipes.Leases.Expiry;
 /// sweeps are only a safety net, so those of a large directory are spaced out (<see cref="SweepPace"/>).
 /// </remarks>
 internal sealed class LeaseSweep(
-    LeaseStore leaseStore,
-    LeaseZnodeReader znodes,
-    WaiterRecovery recovery,
-    CommitPipelines pipelines,
-    InstanceLiveness liveness,
     LeaseObserver observer,
     StoreReader store,
     InstanceCount instanceCount,
     PeerCommitMonitor peers,
     CoordinationOptions options,
-    LeaseKind kind
+    ILeaseScanner scanner
 )
 {
     /// <summary>At least every 30th sweep (about every half hour) is a full one, in case the partial sweeps have missed a lease.</summary>
     private const int MostPartial = 30;
 
-    private const int ListedAtOnce = 256;
-
-    private readonly string _parent = LeaseResource.Parent(options.Root, kind);
+    private readonly string _parent = LeaseResource.Parent(options.Root, scanner.Kind);
     private readonly SweepPace _pace = new(options);
 
     /// <summary>
@@ -71,64 +60,11 @@ internal sealed class LeaseSweep(
         {
             IReadOnlyList<string> nodes = await store.GetNamesAsync(_parent, cancellationToken);
             IEnumerable<string> chosen = _partial == 0 ? nodes : observer.WithoutTrackedLeases(_parent, nodes);
-            await (kind.HasQueue ? ScanQueuesAsync(chosen, errors, cancellationToken) : ScanChildrenAsync(chosen, cancellationToken));
-
+            await scanner.ScanAsync(chosen, errors, cancellationToken);
             _pace.OnScanned(nodes.Count);
         }
 
         _swept = errors.Count == 0 ? others : null;
         return errors;
-    }
-
-    private async Task ScanQueuesAsync(IEnumerable<string> nodes, SweepErrors errors, CancellationToken cancellationToken)
-    {
-        DocumentDirectory<LeaseDocument?, bool> directory = leaseStore.Of(kind).Documents;
-        IReadOnlySet<string>? sessions = null;
-        await foreach (var batch in directory.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
-        {
-            (string Path, LeaseDocument Document)[] current =
-            [
-                .. batch.Select(entry => (directory.PathOf(entry.Name), entry.Document.Content!)),
-            ];
-            IEnumerable<string> leases = current.SelectMany(entry =>
-                ExpiringChildren(entry.Document).Select(node => $"{entry.Path}/{node}")
-            );
-            await znodes.ObserveAsync(leases, repairsMissing: true, cancellationToken);
-            foreach ((string path, LeaseDocument document) in current.Where(entry => entry.Document.Waiters.Length > 0))
-            {
-                sessions ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
-                if (document.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))
-                {
-                    await recovery.RecoverAsync(LeaseResource.At(path));
-                }
-            }
-        }
-
-        void OnRejected(string name, ErrorCode error) => errors.Add($"the {kind.Name} '{name}'", $"ZooKeeper rejected the read: {error}.");
-    }
-
-    private async Task ScanChildrenAsync(IEnumerable<string> nodes, CancellationToken cancellationToken)
-    {
-        foreach (string[] names in nodes.Chunk(ListedAtOnce))
-        {
-            ReadBatchResult listed = await store.ReadAsync(
-                (client, token) =>
-                    client.ReadAsync(names.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token),
-                cancellationToken
-            );
-            await znodes.ObserveAsync(
-                names.SelectMany(
-                    (name, i) => (listed.Children(i) ?? []).Where(node => Lease.IsNode(node)).Select(node => $"{_parent}/{name}/{node}")
-                ),
-                repairsMissing: false,
-                cancellationToken
-            );
-        }
-    }
-
-    private static IEnumerable<string> ExpiringChildren(LeaseDocument document)
-    {
-        IEnumerable<string> leases = document.Holders.Select(holder => holder.Node);
-        return document.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
     }
 }

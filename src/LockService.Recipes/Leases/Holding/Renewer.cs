@@ -185,7 +185,7 @@ internal sealed class Renewer(
         }
 
         LockGrant grant = lease.ToGrant(renewed, held.Token, ttl, terms.Waited, clock.GetUtcNow() + ttl - clock.GetElapsedTime(arrivedAt));
-        bool raisesListedTtl = lease.Resource.Kind.HasQueue && renewed.TtlMs > held.Record.TtlMs;
+        bool raisesListedTtl = renewed.TtlMs > held.Record.TtlMs && leaseStore.Find(lease.Resource.Kind) is not null;
         return new PreparedRenewal(version, held with { Record = renewed }, grant, raisesListedTtl);
     }
 

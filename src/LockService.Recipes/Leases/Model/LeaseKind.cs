@@ -12,20 +12,15 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
 
     internal static readonly LeaseKind Semaphore = new("semaphore", "semaphores", 's');
 
-    internal static readonly LeaseKind Group = new("group", "groups", 'g') { HasQueue = false };
+    internal static readonly LeaseKind Group = new("group", "groups", 'g');
 
     internal static readonly LeaseKind Once = new("once", "once", 'o');
 
-    internal static readonly IReadOnlyList<LeaseKind> All = [Lock, Election, Semaphore, Group, Once];
-
     /// <summary>The kinds whose znodes contain a <see cref="LeaseDocument"/>.</summary>
-    internal static readonly IReadOnlyList<LeaseKind> Queued = [.. All.Where(kind => kind.HasQueue)];
+    internal static readonly IReadOnlyList<LeaseKind> Queued = [Lock, Election, Semaphore, Once];
 
-    /// <summary>
-    /// Whether the resource's znode contains a <see cref="LeaseDocument"/>. If not, its leases do not contend, and the kind's own recipe
-    /// creates and deletes their znodes (<c>EndUnqueuedLease</c>).
-    /// </summary>
-    internal bool HasQueue { get; private init; } = true;
+    /// <summary>The members of a group do not contend, so a group has no queue. Its recipe creates, deletes and finds their znodes.</summary>
+    internal static readonly IReadOnlyList<LeaseKind> All = [.. Queued, Group];
 
     /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>
     internal static LeaseKind? Of(char code) => All.FirstOrDefault(kind => kind.Code == code);

@@ -32,6 +32,9 @@ internal sealed class LeaseStore
     /// <summary>Returns the directory of one of the <see cref="LeaseKind.Queued"/> kinds.</summary>
     internal LeaseDirectory Of(LeaseKind kind) => _byFolder[kind.Folder];
 
+    /// <summary>Returns the directory of a kind; null if the kind has no queues.</summary>
+    internal LeaseDirectory? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
+
     /// <inheritdoc cref="LeaseDirectory.ReadAsync"/>
     internal Task<LeaseDocument> ReadAsync(LeaseResource resource, CancellationToken cancellationToken) =>
         Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);

@@ -46,8 +46,8 @@ internal sealed class LeaseFeed<TEvent>(
     protected override bool IsWanted(string name) => name.Length == 0 || Lease.IsNode(name);
 
     protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken) =>
-        _loaded = resource.Kind.HasQueue
-            ? await leaseStore.Of(resource.Kind).LoadAsync(client, resource.Name, node, cancellationToken)
+        _loaded = leaseStore.Find(resource.Kind) is { } directory
+            ? await directory.LoadAsync(client, resource.Name, node, cancellationToken)
             : LeaseDocument.Empty;
 
     protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes)
@@ -118,7 +118,7 @@ internal sealed class LeaseFeed<TEvent>(
         // is refreshed; this method runs at least every 5 s, which is often enough.
         if (_nextPrioritization.HasPassed(clock))
         {
-            _nextPrioritization = Deadline.After(LeaseTable.PriorityRefreshInterval, clock);
+            _nextPrioritization = Deadline.After(LeaseObserver.PriorityRefreshInterval, clock);
             foreach (string lease in _known.Keys)
             {
                 observer.Prioritize(resource.Child(lease));

@@ -30,12 +30,6 @@ internal sealed class LeaseReader(
 
     private static readonly Dictionary<string, string> s_noMetadata = [];
 
-    /// <summary>
-    /// A dummy record for releasing a lease on a single resource. Such a release uses none of the record's fields, so the read can be
-    /// skipped.
-    /// </summary>
-    private static readonly LeaseRecord s_any = new() { Owner = "", Instance = "" };
-
     /// <summary>Reads the holders and waiters, after expiring any overdue lease. Linearizable.</summary>
     internal async Task<LockState> ReadAsync(LeaseResource resource, CancellationToken cancellationToken)
     {
@@ -123,22 +117,6 @@ internal sealed class LeaseReader(
     {
         NodeData?[] nodes = await znodes.ReadLatestAsync([.. leases.Select(lease => lease.Path)], deadline);
         return [.. leases.Zip(nodes, Interpret)];
-    }
-
-    /// <summary>
-    /// Returns the record that a release needs. Only a group member needs its real record, which names its other
-    /// znodes. If that record is not cached, it is read, and the result is null if the lease has ended. For any other lease, a dummy record
-    /// saves the read.
-    /// </summary>
-    internal async Task<LeaseRecord?> FindForReleaseAsync(Lease lease, Deadline deadline)
-    {
-        if (observer.Known(lease.Path) is (_, HeldLease known))
-        {
-            return known.Record;
-        }
-
-        bool needsRecord = !lease.Resource.Kind.HasQueue;
-        return needsRecord ? (await FindAsync([lease], deadline))[0]?.Held.Record : s_any;
     }
 
     /// <summary>Builds a lease's state from its znode, and tracks its expiry. Returns null if the lease does not exist.</summary>

@@ -2,27 +2,25 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Documents;
 using LockService.Store.Transactions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Termination;
 
-/// <summary>A lease in a multi-resource transaction, which either requires that the lease is held or releases it.</summary>
-internal sealed class LeaseParticipant(
-    ConflictFindings findings,
-    LeaseTerminator terminator,
-    UnqueuedLeaseEnded onUnqueuedEnded,
-    LeaseBindingsReader bindings,
-    Lease lease,
-    DocumentParticipant<LeaseDocument?, bool>? queue
-) : TransactionParticipant(lease.Path)
+/// <summary>A lease that a multi-resource transaction requires to be held. A derived class can also release it.</summary>
+internal class LeaseParticipant(LeaseBindingsReader bindings, Lease lease) : TransactionParticipant(lease.Path)
 {
-    private LeaseRecord? _record;
-    private LeaseBindings? _bound;
     private bool _isAsked;
-    private bool _isReleased;
     private List<string>? _freeSlots;
+
+    protected Lease Lease => lease;
+
+    /// <summary>The content of the lease's znode; null if the lease has ended.</summary>
+    protected LeaseRecord? Record { get; private set; }
+
+    protected LeaseBindings? Bound { get; private set; }
+
+    protected bool IsReleased { get; private set; }
 
     internal override IReadOnlyList<string> Nodes => [lease.Path];
 
@@ -30,20 +28,20 @@ internal sealed class LeaseParticipant(
     /// Whether the write must include this lease: the transaction refers to it, and it existed when it was read. An ended lease needs no
     /// check, because it can never become held again.
     /// </summary>
-    internal override bool IsUsed => _isAsked && _record is not null;
+    internal override bool IsUsed => _isAsked && Record is not null;
 
     /// <summary>Returns whether the lease is held, and makes the transaction conditional on that.</summary>
     internal bool IsHeld()
     {
         _isAsked = true;
-        return _record is not null && !_isReleased;
+        return Record is not null && !IsReleased;
     }
 
     /// <summary>Chooses a free slot for a new binding (see <see cref="LeaseBindings"/>).</summary>
     /// <exception cref="TooManyBoundKeysException">The lease already has 100 bound keys.</exception>
     internal string TakeSlot()
     {
-        _freeSlots ??= LeaseBindings.FreeSlots(_bound);
+        _freeSlots ??= LeaseBindings.FreeSlots(Bound);
         if (_freeSlots.Count == 0)
         {
             throw new TooManyBoundKeysException(LeaseBindings.MaxKeys);
@@ -55,7 +53,7 @@ internal sealed class LeaseParticipant(
         return slot;
     }
 
-    /// <summary>Releases the lease, and grants the next waiters in the same transaction.</summary>
+    /// <summary>Releases the lease in this transaction.</summary>
     /// <returns>False if the lease has already ended.</returns>
     internal bool TryRelease()
     {
@@ -64,53 +62,30 @@ internal sealed class LeaseParticipant(
             return false;
         }
 
-        _isReleased = true;
-        if (queue is not null)
-        {
-            findings.SetBindings(lease.Path, _bound);
-            queue.Apply(current =>
-            {
-                LeaseDocument document = current.Content ?? LeaseDocument.Empty;
-                return new(true, document.End(terminator.WithDelay(document, new LeaseEnd(lease.Node))).Advance(), true);
-            });
-        }
-
+        IsReleased = true;
+        Release();
         return true;
     }
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        _record = nodes is [{ } node] ? LeaseRecord.Parse(node.Data) : null;
-        _isAsked = _isReleased = false;
+        Record = nodes is [{ } node] ? LeaseRecord.Parse(node.Data) : null;
+        _isAsked = IsReleased = false;
         _freeSlots = null;
-        _bound = nodes[0]?.Stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;
+        Bound = nodes[0]?.Stat.ChildCount > 0 ? await bindings.ReadAsync(lease.Path, deadline) : null;
     }
 
     /// <inheritdoc cref="LeaseBindings.Exclude"/>
-    internal void ExcludeBinding(string path) => _bound?.Exclude(path);
+    internal void ExcludeBinding(string path) => Bound?.Exclude(path);
 
     internal override void AddTo(AtomicWrite write)
     {
-        if (!_isReleased)
+        if (!IsReleased)
         {
             write.Check(lease.Path, -1);
         }
-        else if (queue is null)
-        {
-            // A group member has no queue, so its znodes are deleted directly.
-            _bound?.AddTo(write);
-            foreach (string path in _record!.NodesOf(lease.Path))
-            {
-                write.Delete(path, -1);
-            }
-        }
     }
 
-    internal override void OnCommitted(CommitResult written)
-    {
-        if (_isReleased && queue is null)
-        {
-            onUnqueuedEnded(lease, new LeaseEnd(lease.Node));
-        }
-    }
+    /// <summary>Applies the release to the transaction's other participants.</summary>
+    protected virtual void Release() => throw new InvalidOperationException("This lease is only a condition of the transaction.");
 }

@@ -1,46 +1,40 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Store;
+using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Idempotency;
 using LockService.Store.Instances;
 
 namespace LockService.Recipes.Leases.Termination;
 
-/// <summary>Ends leases, whether they are released, expire or are revoked, and applies lock delays and minimum hold times.</summary>
+/// <summary>
+/// Ends the leases that a queue lists, whether they are released, expire or are revoked. The same transaction starts a lock delay or the
+/// rest of a minimum hold time, or else grants the next waiters.
+/// </summary>
 internal sealed class LeaseTerminator(
     LeaseStore leaseStore,
-    EndUnqueuedLease endUnqueued,
-    UnqueuedLeaseEnded onUnqueuedEnded,
     LeaseBindingsReader bindings,
     ConflictFindings findings,
+    CommitPipelines pipelines,
     SharedClock sharedClock,
     InstanceLifetime lifetime,
     TimeProvider clock
-)
+) : ILeaseTerminator
 {
-    /// <summary>Ends a lease, and grants the next waiters in the same transaction.</summary>
-    /// <param name="lease">The lease.</param>
-    /// <param name="record">The content of its znode.</param>
-    /// <param name="end">The reason and the expected version. Its <see cref="LeaseEnd.Node"/> is ignored.</param>
-    /// <param name="deadline">The deadline for the commit.</param>
-    /// <param name="outcome">The idempotency record to create, or null.</param>
-    /// <returns>False if the lease has already ended, or if its znode was renewed.</returns>
-    internal async Task<bool> EndAsync(
-        Lease lease,
-        LeaseRecord record,
-        LeaseEnd end,
-        Deadline deadline,
-        IdempotencyRecord? outcome = null
-    )
+    public async Task<bool> EndAsync(Lease lease, LeaseEnd end, Deadline deadline, IdempotencyRecord? record = null)
     {
-        if (!lease.Resource.Kind.HasQueue)
+        LeaseEnd last = end;
+        (bool hasEnded, LeaseChange change) = await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, record);
+        if (end.Reason == LockEventType.Expired && change.Before.HolderOf(lease.Node) is null)
         {
-            return await endUnqueued(lease, record, end, outcome, deadline);
+            // Usually another instance has ended the lease first. But a znode that its queue does not list would expire again and again.
+            var write = new AtomicWrite(lease.Resource.Path);
+            (await bindings.ReadAsync(lease.Path, deadline)).AddTo(write);
+            await pipelines.CommitAsync(write.Delete(lease.Path, end.Version), CancellationToken.None);
         }
 
-        LeaseEnd last = end with { Node = lease.Node };
-        return (await leaseStore.ChangeAsync(lease.Resource, Decide, deadline, outcome)).Outcome;
+        return hasEnded;
 
         (bool HasEnded, LeaseDocument Next) Decide(LeaseDocument document)
         {
@@ -49,7 +43,7 @@ internal sealed class LeaseTerminator(
                 return (false, document);
             }
 
-            last = WithDelay(document, last with { Delay = null });
+            last = WithDelay(document, end);
             return (true, document.End(last));
         }
     }
@@ -80,9 +74,11 @@ internal sealed class LeaseTerminator(
         return age < holder.MinHoldMs ? NewDelay(holder, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs } : null;
     }
 
-    /// <summary>Creates the participant through which a transaction checks a lease, or releases it from the given queue.</summary>
-    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool>? queue) =>
-        new(findings, this, onUnqueuedEnded, bindings, lease, queue);
+    /// <summary>Creates the participant through which a transaction requires a lease of any kind to be held.</summary>
+    internal LeaseParticipant Enlist(Lease lease) => new(bindings, lease);
+
+    /// <summary>Creates the participant through which a transaction can release a lease from its queue.</summary>
+    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> queue) => new QueuedLease(this, findings, bindings, lease, queue);
 
     private Holder NewDelay(Holder ended, long ms, long opensAt = 0) =>
         new(Holder.NewDelayNode(), ended.Owner, LockMode.Exclusive)
@@ -99,11 +95,23 @@ internal sealed class LeaseTerminator(
                 Instance = lifetime.Id,
             },
         };
+
+    private sealed class QueuedLease(
+        LeaseTerminator terminator,
+        ConflictFindings findings,
+        LeaseBindingsReader bindings,
+        Lease lease,
+        DocumentParticipant<LeaseDocument?, bool> queue
+    ) : LeaseParticipant(bindings, lease)
+    {
+        protected override void Release()
+        {
+            findings.SetBindings(Lease.Path, Bound);
+            queue.Apply(current =>
+            {
+                LeaseDocument document = current.Content ?? LeaseDocument.Empty;
+                return new(true, document.End(terminator.WithDelay(document, new LeaseEnd(Lease.Node))).Advance(), true);
+            });
+        }
+    }
 }
-
-/// <summary>Ends a lease of a kind that has no queue (<see cref="LeaseKind.HasQueue"/>).</summary>
-/// <returns>False if nothing was changed, because the lease has already ended or has another version.</returns>
-internal delegate Task<bool> EndUnqueuedLease(Lease lease, LeaseRecord record, LeaseEnd end, IdempotencyRecord? outcome, Deadline deadline);
-
-/// <summary>Reports that a transaction of several resources has deleted the znodes of a lease whose kind has no queue.</summary>
-internal delegate void UnqueuedLeaseEnded(Lease lease, LeaseEnd end);

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Code that grants, renews or reads a lease reports it with <see cref="LeaseTable.Observe"/>.</item>
+/// <item>Code that grants, renews or reads a lease reports it with <see cref="Observe"/>.</item>
 /// <item>One TTL later the znode is read again, in a batch. A new version is a renewal through another instance and restarts the
 /// TTL.</item>
 /// <item>Otherwise the lease joins a backlog, from which a bounded number of leases at a time is ended. A renewal that commits first
@@ -24,12 +24,19 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </list>
 /// <para>
 /// When a large client dies, its leases expire together and the backlog takes seconds to drain. Leases that a client is waiting for
-/// (<see cref="LeaseTable.Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay
+/// (<see cref="Prioritize"/>) have their own batches in step 2 and their own queue in step 3, so the backlog does not delay
 /// them.
 /// </para>
-/// <para>Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table.</para>
+/// <para>
+/// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A
+/// ZooKeeper outage suspends the countdowns, because holders could not renew (<see cref="CountdownEnd"/>).
+/// </para>
+/// <para>
+/// Threading: one timer starts the reads. Reads and writes complete on the thread pool and share state only through the table of tracked
+/// leases. One lock guards that table and all of its rows.
+/// </para>
 /// </remarks>
-internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
+internal sealed partial class LeaseObserver : IAsyncDisposable
 {
     /// <summary>
     /// The maximum number of znodes per read. The table keeps several schedules, which are sets of leases ordered by due time. Each
@@ -50,6 +57,9 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
 
     private readonly SessionManager _sessions;
     private readonly StoreReader _store;
+    private readonly SharedClock _sharedClock;
+    private readonly InstanceCount _instances;
+    private readonly TimeProvider _clock;
     private readonly ExpiryReminders _reminders;
     private readonly Lazy<IExpiryHandler> _holderExpiry;
     private readonly ILogger _logger;
@@ -60,17 +70,19 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
     public LeaseObserver(
         SessionManager sessions,
         StoreReader store,
-        SharedClock time,
+        SharedClock sharedClock,
         InstanceCount instances,
         ExpiryReminders reminders,
         Lazy<IExpiryHandler> holderExpiry,
         TimeProvider clock,
         ILogger<LeaseObserver> logger
     )
-        : base(sessions, time, instances, clock)
     {
         _sessions = sessions;
         _store = store;
+        _sharedClock = sharedClock;
+        _instances = instances;
+        _clock = clock;
         _reminders = reminders;
         _holderExpiry = holderExpiry;
         _logger = logger;
@@ -121,9 +133,8 @@ internal sealed class LeaseObserver : LeaseTable, IAsyncDisposable
 
     public ValueTask DisposeAsync() => _alarm.DisposeAsync();
 
-    protected override void WakeAt(long time) => _alarm.SetFor(time);
-
-    protected override void ExpireAheadOfBacklog(TrackedLease lease) => _prioritized.Enqueue(LeaseResource.PathOf(lease.Path), lease);
+    /// <summary>Ends an expired lease at once, instead of leaving it to wait in the backlog of expired leases.</summary>
+    private void ExpireAheadOfBacklog(TrackedLease lease) => _prioritized.Enqueue(LeaseResource.PathOf(lease.Path), lease);
 
     private static TimeSpan? TtlOf(TrackedLease lease, NodeData node) =>
         node.Stat.Version == lease.Version ? lease.Ttl : lease.Handler.ReadTtl(node);

@@ -3,7 +3,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// One row of the <see cref="LeaseTable"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic
+/// One row of the <see cref="LeaseObserver"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic
 /// clock.
 /// </summary>
 internal sealed class TrackedLease
@@ -33,7 +33,7 @@ internal sealed class TrackedLease
     /// <summary>The TTL that the znode had at <see cref="Version"/>.</summary>
     internal TimeSpan Ttl { get; set; }
 
-    /// <summary>The znode's parsed data at <see cref="Version"/>, if the caller of <see cref="LeaseTable.Observe"/> supplied it.</summary>
+    /// <summary>The znode's parsed data at <see cref="Version"/>, if the caller of <see cref="LeaseObserver.Observe"/> supplied it.</summary>
     internal object? Content { get; set; }
 
     /// <summary>

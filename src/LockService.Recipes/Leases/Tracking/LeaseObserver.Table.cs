@@ -1,23 +1,12 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
-using LockService.Store.Instances;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
 
-/// <summary>
-/// The leases whose expiry this instance tracks. For each lease, the table has the latest znode version that this instance has seen, when
-/// it first saw that version, and when to read the znode again. The table does no I/O; <see cref="LeaseObserver"/> does.
-/// </summary>
-/// <remarks>
-/// <para>
-/// Invariant: the countdown of a version starts after the write that produced the version, so a lease can expire late but never early. A
-/// ZooKeeper outage suspends the countdowns, because holders could not renew (<see cref="CountdownEnd"/>).
-/// </para>
-/// <para>Threading: one lock guards the table and all of its rows.</para>
-/// </remarks>
-internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, InstanceCount instances, TimeProvider clock)
+// The table of tracked leases. For each lease, it has the latest znode version that this instance has seen, when it first saw that version,
+// and when to read the znode again. This part of the class does no I/O.
+internal sealed partial class LeaseObserver
 {
     /// <summary>
     /// How often to call <see cref="Prioritize"/> again while a client keeps waiting, so that the priority does not lapse.
@@ -85,7 +74,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     }
 
     /// <summary>The earliest due time; null if no lease is scheduled.</summary>
-    protected long? NextDue
+    private long? NextDue
     {
         get
         {
@@ -116,7 +105,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         long writtenAtMs = 0
     )
     {
-        long now = clock.GetTimestamp();
+        long now = _clock.GetTimestamp();
         long due;
         lock (_gate)
         {
@@ -154,7 +143,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             due = lease.Phase == TrackingPhase.Scheduled ? lease.Due : long.MaxValue;
         }
 
-        WakeAt(due);
+        _alarm.SetFor(due);
     }
 
     /// <summary>
@@ -174,7 +163,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
                 return;
             }
 
-            lease.PriorityUntil = clock.GetTimestamp() + Ticks(s_priorityWindow);
+            lease.PriorityUntil = _clock.GetTimestamp() + Ticks(s_priorityWindow);
             phase = lease.Phase;
             if (phase == TrackingPhase.Scheduled)
             {
@@ -190,7 +179,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
         if (phase == TrackingPhase.Scheduled)
         {
-            WakeAt(due);
+            _alarm.SetFor(due);
         }
         else if (phase == TrackingPhase.Backlogged)
         {
@@ -213,8 +202,8 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             }
 
             bool isOverdueElsewhere = lease.RemindedAt is { } remindedAt
-                ? clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
-                : NextReminder(lease) <= clock.GetTimestamp();
+                ? _clock.GetElapsedTime(remindedAt) < s_reminderResponseTime
+                : NextReminder(lease) <= _clock.GetTimestamp();
             return isOverdueElsewhere || LeftOf(lease) <= TimeSpan.Zero ? lease.Version : null;
         }
     }
@@ -256,7 +245,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     {
         lock (_gate)
         {
-            return _byPath.TryGetValue(path, out TrackedLease? lease) ? clock.GetElapsedTime(lease.GrantedAt) : null;
+            return _byPath.TryGetValue(path, out TrackedLease? lease) ? _clock.GetElapsedTime(lease.GrantedAt) : null;
         }
     }
 
@@ -273,7 +262,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
             Unschedule(lease);
             lease.Phase = TrackingPhase.Forgotten;
-            return clock.GetElapsedTime(lease.GrantedAt);
+            return _clock.GetElapsedTime(lease.GrantedAt);
         }
     }
 
@@ -336,7 +325,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             }
         }
 
-        WakeAt(due);
+        _alarm.SetFor(due);
     }
 
     /// <summary>Returns the leases whose znodes this instance has not read or written since the given timestamp.</summary>
@@ -366,17 +355,9 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         return untracked;
     }
 
-    /// <summary>Requests a call to <see cref="TakeDue(long, int)"/> at the given time. Called outside the lock.</summary>
-    protected abstract void WakeAt(long time);
-
-    /// <summary>
-    /// Ends an expired lease at once, instead of leaving it to wait in the backlog of expired leases. Called outside the lock.
-    /// </summary>
-    protected abstract void ExpireAheadOfBacklog(TrackedLease lease);
-
     /// <summary>Removes due leases from the schedules. The caller must eventually forget or reschedule each of them.</summary>
     /// <returns>One batch for each schedule that had due leases, the prioritized leases first.</returns>
-    protected List<List<TrackedLease>> TakeDue(long now, int maxBatchSize)
+    private List<List<TrackedLease>> TakeDue(long now, int maxBatchSize)
     {
         List<List<TrackedLease>> batches = [];
         lock (_gate)
@@ -396,11 +377,11 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     }
 
     /// <summary>Records the read of a due lease, and moves the lease to its next phase if it has expired.</summary>
-    protected ReadVerdict RecordRead(TrackedLease lease, NodeData node, TimeSpan ttl)
+    private ReadVerdict RecordRead(TrackedLease lease, NodeData node, TimeSpan ttl)
     {
         lock (_gate)
         {
-            long now = clock.GetTimestamp();
+            long now = _clock.GetTimestamp();
             lease.SeenAt = now;
             if (node.Stat.Version > lease.Version)
             {
@@ -436,7 +417,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// Marks a lease that has reached the front of the backlog as being expired. Returns false if the lease has ended in the meantime, or
     /// if <see cref="Prioritize"/> has already started its expiry.
     /// </summary>
-    protected bool TryClaimFromBacklog(TrackedLease lease)
+    private bool TryClaimFromBacklog(TrackedLease lease)
     {
         lock (_gate)
         {
@@ -454,7 +435,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// Checks again, just before the write, that the lease is still expired. Returns the znode as it was read, or null if a renewal or an
     /// outage has extended the countdown since that read.
     /// </summary>
-    protected NodeData? ConfirmExpired(TrackedLease lease)
+    private NodeData? ConfirmExpired(TrackedLease lease)
     {
         lock (_gate)
         {
@@ -465,9 +446,9 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     }
 
     /// <summary>Returns a lease from <see cref="TakeDue(long, int)"/> to its schedule, to be read no sooner than after the delay.</summary>
-    protected void Reschedule(TrackedLease lease, TimeSpan delay)
+    private void Reschedule(TrackedLease lease, TimeSpan delay)
     {
-        long due = clock.GetTimestamp() + Ticks(delay);
+        long due = _clock.GetTimestamp() + Ticks(delay);
         lock (_gate)
         {
             if (lease.Phase == TrackingPhase.Forgotten)
@@ -485,7 +466,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
             Schedule(lease, due);
         }
 
-        WakeAt(due);
+        _alarm.SetFor(due);
     }
 
     private List<TrackedLease> TakeDue(SortedSet<TrackedLease> schedule, long now, int maxBatchSize)
@@ -526,7 +507,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
 
     private void RestartCountdown(TrackedLease lease, int version, TimeSpan ttl, object? content, long writtenAtMs)
     {
-        long now = clock.GetTimestamp();
+        long now = _clock.GetTimestamp();
         lease.Version = version;
         lease.Ttl = ttl;
         lease.Content = _byPath.Count <= MaxFullyCached || ttl <= s_maxCachedTtl ? content : null;
@@ -535,7 +516,7 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         lease.RemindAt = null;
         if (writtenAtMs != 0)
         {
-            var sinceWrite = TimeSpan.FromMilliseconds(Math.Clamp(shared.WallMs - writtenAtMs, 0, 2 * (long)ttl.TotalMilliseconds));
+            var sinceWrite = TimeSpan.FromMilliseconds(Math.Clamp(_sharedClock.WallMs - writtenAtMs, 0, 2 * (long)ttl.TotalMilliseconds));
             lease.RemindAt = now + Ticks(ttl - sinceWrite + s_reminderDelay);
         }
     }
@@ -571,9 +552,9 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     /// </summary>
     private void ResolveOpensAt(TrackedLease lease)
     {
-        if (lease.OpensAt > 0 && shared.IsKnown)
+        if (lease.OpensAt > 0 && _sharedClock.IsKnown)
         {
-            CountDown(lease, TimeSpan.FromMilliseconds(Math.Min(LeftOf(lease).TotalMilliseconds, lease.OpensAt - shared.Now)));
+            CountDown(lease, TimeSpan.FromMilliseconds(Math.Min(LeftOf(lease).TotalMilliseconds, lease.OpensAt - _sharedClock.Now)));
             lease.OpensAt = 0;
         }
     }
@@ -583,22 +564,22 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
         long due = CountdownEnd(lease);
         if (lease.OpensAt > 0)
         {
-            due = Math.Min(due, clock.GetTimestamp() + Ticks(s_sharedClockPollInterval));
+            due = Math.Min(due, _clock.GetTimestamp() + Ticks(s_sharedClockPollInterval));
         }
 
         return NextReminder(lease) is { } reminder && reminder <= lease.PriorityUntil ? Math.Min(due, reminder) : due;
     }
 
     private long? NextReminder(TrackedLease lease) =>
-        lease.RemindAt is not null && lease.RemindedAt is null && instances.Others > 0 ? lease.RemindAt : null;
+        lease.RemindAt is not null && lease.RemindedAt is null && _instances.Others > 0 ? lease.RemindAt : null;
 
-    private TimeSpan LeftOf(TrackedLease lease) => clock.GetElapsedTime(clock.GetTimestamp(), CountdownEnd(lease));
+    private TimeSpan LeftOf(TrackedLease lease) => _clock.GetElapsedTime(_clock.GetTimestamp(), CountdownEnd(lease));
 
     private void CountDown(TrackedLease lease, TimeSpan? left)
     {
         lease.Left = left;
-        lease.Since = clock.GetTimestamp();
-        lease.EarlierOutages = sessions.Outages.Total;
+        lease.Since = _clock.GetTimestamp();
+        lease.EarlierOutages = _sessions.Outages.Total;
     }
 
     /// <summary>When the lease expires unless it is renewed.</summary>
@@ -608,13 +589,13 @@ internal abstract class LeaseTable(SessionManager sessions, SharedClock shared, 
     private long CountdownEnd(TrackedLease lease)
     {
         long end = lease.Since + Ticks(lease.Left ?? lease.Ttl);
-        return lease.IsDelay ? end : sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
+        return lease.IsDelay ? end : _sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
     }
 
-    private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
+    private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * _clock.TimestampFrequency);
 
     /// <summary>What to do with a due lease whose znode has been read.</summary>
-    protected enum ReadVerdict
+    private enum ReadVerdict
     {
         /// <summary>Reschedule it.</summary>
         Alive,

@@ -1,0 +1,57 @@
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
+using LockService.Store;
+using LockService.Store.Commit;
+using LockService.Store.Documents;
+using LockService.Store.Instances;
+using LockService.Store.Sweeping;
+using LockService.ZooKeeper;
+
+namespace LockService.Recipes.Leases.Expiry;
+
+/// <summary>Finds leases in the queues that list them, and removes the waiters of dead instances from those queues.</summary>
+internal sealed class QueueScanner(
+    LeaseStore leaseStore,
+    LeaseZnodeReader znodes,
+    WaiterRecovery recovery,
+    CommitPipelines pipelines,
+    InstanceLiveness liveness,
+    LeaseKind kind
+) : ILeaseScanner
+{
+    public LeaseKind Kind => kind;
+
+    public async Task ScanAsync(IEnumerable<string> nodes, SweepErrors errors, CancellationToken cancellationToken)
+    {
+        DocumentDirectory<LeaseDocument?, bool> directory = leaseStore.Of(kind).Documents;
+        IReadOnlySet<string>? sessions = null;
+        await foreach (var batch in directory.ReadAllAsync(nodes.Select(ResourceName.OfNode), OnRejected, cancellationToken))
+        {
+            (string Path, LeaseDocument Document)[] current =
+            [
+                .. batch.Select(entry => (directory.PathOf(entry.Name), entry.Document.Content!)),
+            ];
+            IEnumerable<string> leases = current.SelectMany(entry =>
+                ExpiringChildren(entry.Document).Select(node => $"{entry.Path}/{node}")
+            );
+            await znodes.ObserveAsync(leases, repairsMissing: true, cancellationToken);
+            foreach ((string path, LeaseDocument document) in current.Where(entry => entry.Document.Waiters.Length > 0))
+            {
+                sessions ??= await liveness.ListAliveAsync(pipelines.NewDeadline());
+                if (document.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))
+                {
+                    await recovery.RecoverAsync(LeaseResource.At(path));
+                }
+            }
+        }
+
+        void OnRejected(string name, ErrorCode error) => errors.Add($"the {kind.Name} '{name}'", $"ZooKeeper rejected the read: {error}.");
+    }
+
+    private static IEnumerable<string> ExpiringChildren(LeaseDocument document)
+    {
+        IEnumerable<string> leases = document.Holders.Select(holder => holder.Node);
+        return document.Placeholder is { } placeholder && Placeholder.IsTimed(placeholder) ? leases.Append(placeholder) : leases;
+    }
+}
