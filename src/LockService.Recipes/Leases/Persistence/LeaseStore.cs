@@ -83,7 +83,7 @@ internal sealed class LeaseStore
         };
         var written = await Of(resource.Kind).Documents.ChangeAsync(resource.Name, change, CancellationToken.None);
         (TOutcome outcome, LeaseDocument before, LeaseDocument after) = written.Outcome;
-        return (outcome, new LeaseChange(before, after, written.Zxid));
+        return (outcome, new LeaseChange(before.AsCommitted(written.Zxid), after.AsCommitted(written.Zxid), written.Zxid));
 
         Decision<LeaseDocument?, (TOutcome, LeaseDocument, LeaseDocument)> Decide(DocumentNode<LeaseDocument?> current)
         {
@@ -99,6 +99,11 @@ internal sealed class LeaseStore
 }
 
 /// <summary>A committed decision about a queue.</summary>
+/// <remarks>
+/// Changes are batched, so a decision can see grants that the same write is only about to store, and that have no fencing token yet. Both
+/// states have those tokens filled in, and may be shown to a client. No write takes one of its own grants back
+/// (<c>Acquisition.GiveBackAsync</c>), so every holder in them really got its lease.
+/// </remarks>
 /// <param name="Before">The queue that the decision saw.</param>
 /// <param name="After">The queue that the decision produced. A later change in the same write may have changed it again.</param>
 /// <param name="Zxid">The zxid of the write; 0 if nothing was written.</param>

@@ -11,7 +11,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// <c>Acquisition</c> turns the notifications into events, one at a time.
 /// </summary>
 /// <remarks>Thread-safe. Posting never blocks and never runs the reader's code. Repeated notifications of one kind are merged.</remarks>
-internal sealed class LocalWaiter(LeaseRequest request)
+internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, TimeProvider clock)
 {
     private volatile TaskCompletionSource _changed = NewSignal();
     private volatile bool _isDetached;
@@ -24,6 +24,9 @@ internal sealed class LocalWaiter(LeaseRequest request)
     internal GrantedLease? Lease => Volatile.Read(ref _lease);
 
     internal bool IsDropped => Has(WaiterNotification.Dropped);
+
+    /// <summary>Whether the request has ended or is about to, so that it must not be granted a lease any more.</summary>
+    internal bool IsDetached => _isDetached;
 
     /// <summary>Whether grants must skip this waiter, because its client may not receive the response.</summary>
     internal bool IsPaused => _isDetached || request.Options.Liveness is { IsSuspected: true };
@@ -48,12 +51,11 @@ internal sealed class LocalWaiter(LeaseRequest request)
 
     /// <summary>Looks up the request in a committed state of its queue, and posts that it was granted its lease or dropped.</summary>
     /// <param name="document">A state that is at least as recent as the write that added the waiter.</param>
-    /// <param name="sendTimes">Maps the zxid of a grant to a local timestamp that is known to precede the grant.</param>
-    internal void NotifyFrom(LeaseDocument document, SendTimes sendTimes)
+    internal void NotifyFrom(LeaseDocument document)
     {
         if (document.HolderOf(request.Node) is { } holder)
         {
-            Grant(new HeldLease(request.Template, holder.Token), sendTimes.Before(holder.Token));
+            Grant(new HeldLease(request.Template with { Since = clock.GetUtcNow() }, holder.Token), sendTimes.Before(holder.Token));
         }
         else if (document.WaiterOf(request.Node) is null)
         {

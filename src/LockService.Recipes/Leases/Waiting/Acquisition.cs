@@ -48,7 +48,7 @@ internal sealed class Acquisition(
 
     private static readonly TimeSpan s_firstCheckDelay = TimeSpan.FromSeconds(1);
 
-    private readonly LocalWaiter _waiter = new(request);
+    private readonly LocalWaiter _waiter = new(request, pipelines.SendTimes, clock);
     private WaiterState _state = WaiterStateMachine.Initial;
 
     /// <summary>The queue that last kept the request from its lease. A rejection describes it.</summary>
@@ -281,6 +281,9 @@ internal sealed class Acquisition(
 
     private async Task<WaiterEvent> GiveBackAsync()
     {
+        // A release that is batched with this change must skip the waiter. Otherwise the write would grant the lease and end it again, and
+        // reject the requests in between because of a holder that never existed.
+        _waiter.Detach();
         await ChangeAsync(document => document.End(new LeaseEnd(request.Node)).Leave(request.Node));
         return WaiterEvent.Completed;
     }
@@ -298,14 +301,7 @@ internal sealed class Acquisition(
             withdrawal: withdrawal
         );
         _blocking = change.Before;
-        if (HasLease(change.Before))
-        {
-            return WaiterEvent.Granted;
-        }
-
-        // The decision can be Granted although there is no lease: changes are batched, and a later change in the same write, such as a
-        // force-release, can end the new lease before it is stored.
-        return outcome == WaiterEvent.Granted ? WaiterEvent.Dropped : outcome;
+        return HasLease(change.After) ? WaiterEvent.Granted : outcome;
     }
 
     private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) => leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
@@ -316,9 +312,9 @@ internal sealed class Acquisition(
     /// </summary>
     private bool HasLease(LeaseDocument seen)
     {
-        if (_waiter.Lease is null && seen.HolderOf(request.Node) is { Grant: null })
+        if (_waiter.Lease is null && seen.HolderOf(request.Node) is not null)
         {
-            _waiter.NotifyFrom(seen, pipelines.SendTimes);
+            _waiter.NotifyFrom(seen);
         }
 
         return _waiter.Lease is not null;

@@ -17,9 +17,10 @@ internal static class Admission
     internal static (WaiterEvent Outcome, LeaseDocument Next) Decide(LocalWaiter waiter, LeaseDocument document, string session)
     {
         LeaseRequest request = waiter.Request;
-        if (waiter.IsDropped)
+        if (waiter.IsDropped || waiter.IsDetached)
         {
-            // An earlier attempt at this write found the idempotency record: another instance has executed the request.
+            // An earlier attempt at this write found the idempotency record, so another instance has executed the request. Or the request
+            // has stopped waiting for this write.
             return (WaiterEvent.Dropped, document);
         }
 

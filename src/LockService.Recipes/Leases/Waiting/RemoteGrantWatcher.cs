@@ -74,7 +74,7 @@ internal sealed class RemoteGrantWatcher(
                         deadline,
                         stop
                     );
-                    waiter.NotifyFrom(change.Before, pipelines.SendTimes);
+                    waiter.NotifyFrom(change.Before);
                 }
 
                 return;
@@ -97,7 +97,7 @@ internal sealed class RemoteGrantWatcher(
             LeaseResource resource = waiter.Request.Resource;
             NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
             LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
-            waiter.NotifyFrom(document ?? LeaseDocument.Empty, pipelines.SendTimes);
+            waiter.NotifyFrom(document ?? LeaseDocument.Empty);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {

@@ -53,6 +53,9 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
         await service.Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted) switch
         {
             AcquireResult.Granted(var grant) => Of(grant),
+            AcquireResult.Held(var state) when state.Holders.Any(holder => holder.FencingToken == 0) => throw new InvalidOperationException(
+                $"A rejection shows a holder of {Name} without a fencing token."
+            ),
             AcquireResult.Held => null,
             _ => Ended,
         };
