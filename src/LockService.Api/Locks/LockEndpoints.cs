@@ -91,7 +91,7 @@ internal static class LockEndpoints
     /// from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a
     /// client that stalled and lost its lease.
     /// </remarks>
-    private static async Task<Results<Ok<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
+    private static async Task<Results<Ok<LeaseReply>, LockHeld, AlreadyRan, LeaseLost>> AcquireAsync(
         Command<AcquireRequest> command,
         LockRecipe locks,
         HttpContext context,
@@ -103,6 +103,7 @@ internal static class LockEndpoints
         {
             AcquireResult.Granted(var grant) => TypedResults.Ok(grant.ToReply()),
             AcquireResult.Held held => new LockHeld(held),
+            AcquireResult.AlreadyRan run => new AlreadyRan(command.Name, run),
             AcquireResult.Ended => new LeaseLost(),
             AcquireResult.OtherMode(var mode) => throw new ProblemException(OtherMode(mode)),
             _ => throw new InvalidOperationException($"Unknown result {result}."),
@@ -127,7 +128,8 @@ internal static class LockEndpoints
 
     /// <summary>Release a lock</summary>
     /// <remarks>
-    /// Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. Fails with `lease-lost` if
+    /// Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. If the lease has a
+    /// `minHoldMs`, waiters that also have one fail with `already-ran`, unless you send `reopen`. Fails with `lease-lost` if
     /// the lease has already ended.
     /// </remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, LockRecipe locks) =>

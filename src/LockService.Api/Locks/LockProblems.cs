@@ -1,4 +1,5 @@
 using System.Reflection;
+using LockService.Api.Http;
 using LockService.Api.Problems;
 using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
@@ -19,6 +20,17 @@ internal static class LockProblems
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(LockHeldProblem),
         ExampleFields = $$"""{ "holders": [{{LockExamples.Holder}}], "queueLength": 0 }""",
+    };
+
+    internal static readonly ProblemKind AlreadyRan = new(
+        LockErrorCodes.AlreadyRan,
+        409,
+        "The job has already run",
+        "'billing-7' has already run the job of the lock 'report'. Skip the job."
+    )
+    {
+        Record = typeof(AlreadyRanProblem),
+        ExampleFields = """{ "owner": "billing-7", "fencingToken": 4294967338, "availableInMs": 17000 }""",
     };
 }
 
@@ -49,4 +61,17 @@ internal sealed class LockHeld : ProblemResult, IEndpointMetadataProvider
             [var only] => $"The lock '{state.Name}' is held by '{only.Owner}'.",
             [var first, ..] => $"The lock '{state.Name}' is held by '{first.Owner}' and {state.HolderCount - 1} more.",
         };
+}
+
+/// <summary>409: the request has a minimum hold time, and another client has completed the job.</summary>
+internal sealed class AlreadyRan(string name, AcquireResult.AlreadyRan run)
+    : ProblemResult(
+        LockProblems.AlreadyRan,
+        $"'{run.Owner}' has already run the job of the lock '{name}'. Skip the job.",
+        new AlreadyRanProblem { Owner = run.Owner, FencingToken = run.FencingToken, AvailableInMs = run.AvailableIn.ToMilliseconds() }
+    ),
+        IEndpointMetadataProvider
+{
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(LockProblems.AlreadyRan));
 }

@@ -49,8 +49,9 @@ public sealed record AcquireRequest : IOwnedRequest, IWaitingRequest
 
     /// <summary>
     /// The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to
-    /// run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease
-    /// expires or is force-released, because the job may not have finished.
+    /// run a scheduled job only once on several hosts. A request with `minHoldMs` waits only for a run that is still in progress: it fails
+    /// with `already-ran` when that run is released, and if it arrives during the rest of the hold. After a release with `reopen`, an
+    /// expiry or a force-release, the job may not have finished, so the next waiter gets the lock at once.
     /// </summary>
     [Range(0, LeaseLimits.MaxMinHoldMs), DefaultValue(0)]
     public long MinHoldMs { get; set; }

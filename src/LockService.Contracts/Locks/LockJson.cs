@@ -13,5 +13,6 @@ namespace LockService.Contracts.Locks;
 [JsonSerializable(typeof(LockListReply))]
 [JsonSerializable(typeof(LockEventReply))]
 [JsonSerializable(typeof(LockHeldProblem))]
+[JsonSerializable(typeof(AlreadyRanProblem))]
 [JsonSerializable(typeof(WaitsReply))]
 internal sealed partial class LockJson : JsonSerializerContext;

@@ -42,7 +42,8 @@ public sealed record AcquireOptions
     /// <summary>
     /// The minimum time between this grant and the next, even if the holder releases earlier. Default zero, range 0 to 31 days. Without it,
     /// a short job can run twice: one runner finishes and releases the lock just before a second runner, which started slightly later,
-    /// acquires it. The minimum does not apply if the lease expires or is revoked, because the job may not have been done.
+    /// acquires it. The minimum does not apply if the lease expires or is revoked, because the job may not have been done. A
+    /// request with a minimum waits only for a run that is still in progress (<see cref="AcquireResult.AlreadyRan"/>).
     /// </summary>
     public TimeSpan MinHold { get; init; }
 

@@ -30,6 +30,12 @@ public abstract record AcquireResult
         }
     }
 
+    /// <summary>The request has a <see cref="AcquireOptions.MinHold"/>, and another client has completed the job.</summary>
+    /// <param name="Owner">The holder that ran the job.</param>
+    /// <param name="FencingToken">The token of its lease.</param>
+    /// <param name="AvailableIn">The approximate rest of its minimum hold time; zero if that has elapsed.</param>
+    public sealed record AlreadyRan(string Owner, long FencingToken, TimeSpan AvailableIn) : AcquireResult;
+
     /// <summary>The request refers to an earlier lease, through its idempotency key or its lease id, and that lease has ended.</summary>
     public sealed record Ended : AcquireResult;
 

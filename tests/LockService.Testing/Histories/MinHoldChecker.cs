@@ -27,7 +27,7 @@ public static class MinHoldChecker
         [
             .. grants
                 .SelectMany(ofLock => ofLock)
-                .Where(grant => grant.MinHold > TimeSpan.Zero && !grant.Shared && released.Contains(grant.LeaseId)),
+                .Where(grant => grant.MinHold > TimeSpan.Zero && !grant.Shared && !grant.Reopens && released.Contains(grant.LeaseId)),
         ];
         return new CheckReport(
             "minimum hold",

@@ -245,4 +245,5 @@ internal sealed record LoggedWaiter(
 );
 
 /// <param name="Owner">The holder's name.</param>
-internal sealed record LoggedLease(string Owner);
+/// <param name="MinHoldMs">The minimum hold time, or 0.</param>
+internal sealed record LoggedLease(string Owner, long MinHoldMs);

@@ -32,6 +32,16 @@ internal static class CombinationMutants
         (
             new()
             {
+                Name = "waiter-runs-a-completed-job",
+                Guard = "A waiter with a minimum hold time is not granted the lock after another client has completed the job.",
+                Checker = "runs",
+                Edits = [new(Recipes + "Leases/Model/LeaseDocument.cs", "!waiter.IsPaused && !HasRunFor(waiter)", "!waiter.IsPaused")],
+            },
+            "jobs"
+        ),
+        (
+            new()
+            {
                 Name = "combined-limits-charged-at-different-times",
                 Guard = "A take from several limits is recorded in all of them for the time at which its client proceeds.",
                 Checker = "rate-limits",

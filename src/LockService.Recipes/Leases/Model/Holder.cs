@@ -97,6 +97,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             IsDelay = true,
             TtlMs = Math.Max(TtlMs + DelayMs, 1),
             Permits = Permits,
+            MinHoldMs = IsDelay ? MinHoldMs : 0,
             Account = Account,
         };
         return delay with { Record = new LeaseRecord { Owner = Owner, Account = Account, TtlMs = delay.TtlMs, Instance = instance } };
@@ -114,6 +115,9 @@ internal sealed record LeaseEnd(string Node, LockEventType? Reason = null, int V
 
     /// <summary>Whether a release makes the lock available at once, even if the lease's minimum hold time has not elapsed.</summary>
     internal bool Reopens { get; init; }
+
+    /// <summary>Whether this is a normal release of a lease with a minimum hold time (<see cref="CompletedRun"/>).</summary>
+    internal bool CompletesRun { get; init; }
 
     /// <summary>
     /// Set after a version conflict on the lease's znode: a renewal has won the race, so the next attempt keeps the lease.

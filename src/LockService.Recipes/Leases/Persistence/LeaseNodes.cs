@@ -28,7 +28,7 @@ internal sealed class LeaseNodes(
 )
 {
     /// <summary>
-    /// The most waiters of other instances that one write notifies of a drop. Deleting a semaphore can drop thousands, and the
+    /// The most waiters of other instances that one write notifies of a drop or a completed run. Deleting a semaphore can drop thousands, and the
     /// rest learn of it from their instance's periodic check of the queue.
     /// </summary>
     private const int MaxNotices = 200;
@@ -117,9 +117,9 @@ internal sealed class LeaseNodes(
             }
         }
 
-        foreach (
-            Waiter waiter in DroppedWaiters(removed, added, after).Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices)
-        )
+        IEnumerable<Waiter> outrun = after.LastRun == old.LastRun ? [] : after.Waiters.Where(waiter => after.HasRunFor(waiter) && !old.HasRunFor(waiter));
+        IEnumerable<Waiter> rejected = DroppedWaiters(removed, added, after).Concat(outrun);
+        foreach (Waiter waiter in rejected.Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
         {
             AddNotice(write, waiter);
         }
@@ -179,6 +179,11 @@ internal sealed class LeaseNodes(
         foreach (string node in after.Dropped)
         {
             localWaiters.Find(node)?.Notify(WaiterNotification.Dropped);
+        }
+
+        if (after.LastRun != old.LastRun)
+        {
+            localWaiters.ReportRun(after.AsCommitted(written.Zxid));
         }
 
         if (after.HasMaxGrants || after.UnsavedPauses is not null || after.Pages is { HasEmptyPages: true })

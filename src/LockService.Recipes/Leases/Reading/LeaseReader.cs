@@ -134,6 +134,7 @@ internal sealed class LeaseReader(
     private LockState Describe(LeaseResource resource, LeaseDocument document, SeenHolder[] holders, bool withWaiters)
     {
         DateTimeOffset now = clock.GetUtcNow();
+        Waiter[] waiters = document.Contenders;
         SeenHolder? delay = holders
             .Where(entry => entry.Holder.IsDelay)
             .MaxBy(entry => Remaining(resource, entry.Holder.Node, entry.Lease));
@@ -144,8 +145,8 @@ internal sealed class LeaseReader(
                     .Where(entry => !entry.Holder.IsDelay)
                     .Select(entry => Describe(resource, entry.Holder, entry.Lease, document.Value)),
             ],
-            withWaiters ? [.. document.Waiters.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
-            document.Waiters.Length
+            withWaiters ? [.. waiters.Take(MaxListedWaiters).Select(DescribeWaiter)] : [],
+            waiters.Length
         )
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),

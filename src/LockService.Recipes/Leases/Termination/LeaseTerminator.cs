@@ -50,13 +50,13 @@ internal sealed class LeaseTerminator(
 
     /// <summary>
     /// Adds the delay that follows a lease, if any: its lock delay after an expiry or a revocation, or the rest of its minimum hold time
-    /// after a release.
+    /// after a release. Such a release also completes a run.
     /// </summary>
     internal LeaseEnd WithDelay(LeaseDocument document, LeaseEnd end) =>
         (end, document.HolderOf(end.Node)) switch
         {
             ({ Reason: not null }, { DelayMs: > 0 } holder) => end with { Delay = NewDelay(holder, holder.DelayMs) },
-            ({ Reason: null, Reopens: false }, { MinHoldMs: > 0 } holder) => end with { Delay = RestOfMinHold(holder) },
+            ({ Reason: null, Reopens: false }, { MinHoldMs: > 0 } holder) => end with { Delay = RestOfMinHold(holder), CompletesRun = true },
             _ => end,
         };
 

@@ -16,12 +16,16 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     private volatile TaskCompletionSource _changed = NewSignal();
     private volatile bool _isDetached;
     private GrantedLease? _lease;
+    private volatile LeaseDocument? _afterRun;
     private int _notifications;
 
     internal LeaseRequest Request => request;
 
     /// <summary>The lease, or null until the grant is known.</summary>
     internal GrantedLease? Lease => Volatile.Read(ref _lease);
+
+    /// <summary>A state of the queue that shows that the request's job has already run, or null (<see cref="LeaseDocument.HasRunFor"/>).</summary>
+    internal LeaseDocument? AfterRun => _afterRun;
 
     internal bool IsDropped => Has(WaiterNotification.Dropped);
 
@@ -49,7 +53,7 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
         Signal();
     }
 
-    /// <summary>Looks up the request in a committed state of its queue, and posts that it was granted its lease or dropped.</summary>
+    /// <summary>Looks up the request in a committed state of its queue, and posts what has become of it, if anything.</summary>
     /// <param name="document">A state that is at least as recent as the write that added the waiter.</param>
     internal void NotifyFrom(LeaseDocument document)
     {
@@ -57,10 +61,21 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
         {
             Grant(new HeldLease(request.Template with { Since = clock.GetUtcNow() }, holder.Token), sendTimes.Before(holder.Token));
         }
-        else if (document.WaiterOf(request.Node) is null)
+        else if (document.WaiterOf(request.Node) is not { } waiter)
         {
             Notify(WaiterNotification.Dropped);
         }
+        else if (document.HasRunFor(waiter))
+        {
+            ReportRun(document);
+        }
+    }
+
+    /// <summary>Posts <see cref="AfterRun"/>.</summary>
+    internal void ReportRun(LeaseDocument document)
+    {
+        _afterRun = document;
+        Signal();
     }
 
     internal void Notify(WaiterNotification notification)
@@ -112,6 +127,15 @@ internal sealed class LocalWaiters(CoordinationOptions options)
         foreach (LocalWaiter waiter in _byNode.Values.Where(matches))
         {
             waiter.Notify(WaiterNotification.Reconnected);
+        }
+    }
+
+    /// <summary>Notifies the waiters whose job has already run according to a committed state of their queue.</summary>
+    internal void ReportRun(LeaseDocument document)
+    {
+        foreach (Waiter waiter in document.LastRun is null ? [] : document.Waiters.Where(document.HasRunFor))
+        {
+            Find(waiter.Node)?.ReportRun(document);
         }
     }
 

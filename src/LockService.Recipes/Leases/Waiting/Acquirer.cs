@@ -31,8 +31,8 @@ internal sealed class Acquirer(
         Acquisition acquisition = NewAcquisition(request);
         AcquireResult result = await acquisition.RunAsync(cancellationToken);
 
-        // A request that does not wait must not be rejected because of a lease whose expiry is overdue.
-        bool isRejectedAtOnce = result is AcquireResult.Held && !acquisition.HasQueued;
+        // A request must not be rejected on arrival because of a lease or a minimum hold whose expiry is overdue.
+        bool isRejectedAtOnce = result is AcquireResult.Held or AcquireResult.AlreadyRan && !acquisition.HasQueued;
         return isRejectedAtOnce && await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken)
             ? await NewAcquisition(request).RunAsync(cancellationToken)
             : result;

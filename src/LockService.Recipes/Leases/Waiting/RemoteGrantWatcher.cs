@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>Notifies this instance's waiters when another instance grants them a lease or drops them from a queue.</summary>
+/// <summary>Notifies this instance's waiters when another instance grants them a lease, drops them or completes their job.</summary>
 /// <remarks>
 /// <para>
 /// The other instance's transaction creates and deletes <c>granted/&lt;lease&gt;</c>. Nothing is stored, but every instance's recursive
@@ -96,8 +96,11 @@ internal sealed class RemoteGrantWatcher(
         {
             LeaseResource resource = waiter.Request.Resource;
             NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
-            LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
-            waiter.NotifyFrom(document ?? LeaseDocument.Empty);
+            LeaseDocument document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop) ?? LeaseDocument.Empty;
+            waiter.NotifyFrom(document);
+
+            // A write notifies only a limited number of waiters.
+            localWaiters.ReportRun(document);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
         {

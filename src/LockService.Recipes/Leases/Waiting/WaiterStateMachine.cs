@@ -18,7 +18,7 @@ namespace LockService.Recipes.Leases.Waiting;
 /// <para>Invariants, which <c>WaiterStateMachineTests</c> checks for every order of events:</para>
 /// <list type="number">
 /// <item>The client gets exactly one response. The states that follow the response run in the background.</item>
-/// <item>No waiter is left in a queue, except that a shutdown leaves a paused waiter for a retry (<see cref="WaiterRecovery"/>).</item>
+/// <item>No waiter is left in a queue, except that a shutdown leaves a skipped waiter for a retry (<see cref="WaiterRecovery"/>).</item>
 /// <item>
 /// A granted lease is either delivered or released, never both. If the request can be retried with its idempotency key, an undelivered
 /// lease is kept instead of released, because a retry at another instance may already have returned it to the client.
@@ -44,6 +44,7 @@ internal static class WaiterStateMachine
             (WaiterState.Joining, WaiterEvent.Enqueued) => new(WaiterState.Queued, Task: WaiterTask.TrackHolders),
             (WaiterState.Joining, WaiterEvent.Contended) => new(WaiterState.Joining),
             (WaiterState.Joining, WaiterEvent.Rejected) => new(WaiterState.Done, WaiterResponse.Rejected),
+            (WaiterState.Joining, WaiterEvent.AlreadyRan) => new(WaiterState.Done, WaiterResponse.AlreadyRan),
             (WaiterState.Joining, WaiterEvent.TooManyWaiters) => new(WaiterState.Done, WaiterResponse.TooManyWaiters),
             (WaiterState.Joining, WaiterEvent.NotApplied) => new(WaiterState.Done, WaiterResponse.Failure),
             (WaiterState.Joining, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
@@ -60,6 +61,12 @@ internal static class WaiterStateMachine
             (WaiterState.Withdrawing, WaiterEvent.Granted) => new(WaiterState.Delivering),
             (WaiterState.Withdrawing, WaiterEvent.Completed) => new(WaiterState.Done, WaiterResponse.Rejected),
             (WaiterState.Withdrawing, WaiterEvent.Dropped) => Leave(WaiterResponse.Dropped, isRetryable),
+
+            // If the response is lost, a retry must not run the job again. So the waiter's entry is kept for it.
+            (WaiterState.Queued or WaiterState.Withdrawing, WaiterEvent.AlreadyRan) => new(
+                isRetryable ? WaiterState.AwaitingRetry : WaiterState.GivingBack,
+                WaiterResponse.AlreadyRan
+            ),
 
             (WaiterState.Suspending, WaiterEvent.Granted) => new(WaiterState.Delivering),
             (WaiterState.Suspending, WaiterEvent.Completed) => new(
@@ -123,7 +130,7 @@ internal enum WaiterState
     /// <summary>Writing: pauses the waiter of a disconnected client, so that others skip it.</summary>
     Pausing,
 
-    /// <summary>Waiting up to 10 s for the disconnected client to retry with the same idempotency key.</summary>
+    /// <summary>Waiting up to 10 s for a retry with the same idempotency key, by a client that may not have got a response.</summary>
     AwaitingRetry,
 
     /// <summary>Writing: leaves the queue, and keeps a granted lease for a retry.</summary>
@@ -146,6 +153,9 @@ internal enum WaiterEvent
 
     /// <summary>The resource is not available and the client does not wait, or the semaphore can never satisfy the request.</summary>
     Rejected,
+
+    /// <summary>Another client has run the job (<see cref="CompletedRun"/>).</summary>
+    AlreadyRan,
 
     /// <summary>A queue has reached <see cref="LeaseDocument.MaxWaiters"/> or <see cref="LeaseDocument.MaxBytes"/>.</summary>
     TooManyWaiters,
@@ -200,6 +210,7 @@ internal enum WaiterResponse
     None,
     Granted,
     Rejected,
+    AlreadyRan,
     Dropped,
     TooManyWaiters,
     Draining,

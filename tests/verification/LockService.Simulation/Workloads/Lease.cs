@@ -7,7 +7,11 @@ using LockService.Store.Requests;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>A lease on a lock, on the leadership of an election, or on semaphore permits.</summary>
-internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited);
+internal sealed record Lease(string Id, long Token, TimeSpan Ttl, TimeSpan Waited)
+{
+    /// <summary>The owner that has already run the job. If it is set, there is no lease, and the token is that of the owner's run.</summary>
+    internal string? RanBy { get; init; }
+}
 
 /// <summary>The resource that a client requests. Subclasses adapt locks, elections and semaphores to one interface.</summary>
 /// <param name="Name">The resource's name.</param>
@@ -21,6 +25,9 @@ internal abstract record Prize(string Name, bool Shared)
     /// The minimum time, counted from the grant, for which the resource stays unavailable even if it is released earlier.
     /// </summary>
     internal TimeSpan MinHold { get; init; }
+
+    /// <summary>Whether the release cancels the minimum hold time.</summary>
+    internal bool Reopens { get; init; }
 
     /// <summary>The number of semaphore permits, or 0 for other resources.</summary>
     internal int Permits { get; init; }
@@ -57,6 +64,7 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
                 $"A rejection shows a holder of {Name} without a fencing token."
             ),
             AcquireResult.Held => null,
+            AcquireResult.AlreadyRan run => new Lease("", run.FencingToken, default, default) { RanBy = run.Owner },
             _ => Ended,
         };
 
@@ -88,7 +96,7 @@ internal sealed record NamedLock(string Name, bool Shared) : Prize(Name, Shared)
     }
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
-        service.Locks.ReleaseAsync(Name, leaseId, key);
+        service.Locks.ReleaseAsync(Name, leaseId, key, reopens: Reopens);
 }
 
 internal sealed record Lead(string Name) : Prize(Name, false)

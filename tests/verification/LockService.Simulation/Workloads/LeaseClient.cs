@@ -42,6 +42,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Wait = wait,
             Permits = prize.Permits,
             MinHold = prize.MinHold,
+            Reopens = prize.Reopens,
         };
         TimeSpan? hungUp = null;
         using var hangUp = new CancellationTokenSource();
@@ -210,6 +211,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
                 await prize.AcquireAsync(service, options, aborted) switch
                 {
                     null => new Answer<Lease>(Answer<Lease>.Held),
+                    { RanBy: not null } run => new Answer<Lease>(Answer<Lease>.Held, run),
                     { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
                     var lease => new Answer<Lease>(Answer<Lease>.Ok, lease),
                 },
@@ -264,7 +266,11 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
             Wait = wanted.Wait * certain,
             MinHold = wanted.MinHold * certain,
         };
-        if (answer.Value is { } lease)
+        if (answer.Value is { RanBy: { } owner } run)
+        {
+            told = told with { RanBy = (owner, run.Token) };
+        }
+        else if (answer.Value is { } lease)
         {
             told = told with
             {

@@ -116,6 +116,7 @@ internal sealed class LeaseWorkload : IWorkload
             // Minimum hold times are measured on the clock that all instances share. The 300 ms tolerance covers clock drift, and the fact
             // that the instances' estimates of that clock differ after faults.
             yield return MinHoldChecker.Check(_history, TimeSpan.FromMilliseconds(300), FindLateDeliveries());
+            yield return RunChecker.Check(LogOf("locks"), $"{_cluster.Options.Root}/locks", _history);
         }
 
         if (_kind == LeaseKind.Locks)
@@ -208,6 +209,7 @@ internal sealed class LeaseWorkload : IWorkload
             default:
                 return new NamedLock(name, _random.Next(10) < 3)
                 {
+                    Reopens = _kind == LeaseKind.Jobs && _random.Next(4) == 0,
                     IsReacquired = _random.Next(3) == 0,
                     LockDelay = _kind == LeaseKind.Jobs && _features.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
                     MinHold = _kind == LeaseKind.Jobs && _random.Next(100) < _features.MinHoldPercent ? Between(1, _random.Next(2) == 0 ? 20 : 6_000) : TimeSpan.Zero,
