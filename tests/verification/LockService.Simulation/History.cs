@@ -150,8 +150,7 @@ internal sealed class History
 
     /// <summary>
     /// Returns the znodes of holders, waiters, lock delays and group members, all of which must eventually disappear. A semaphore with a
-    /// configured limit permanently has a child named <c>idle-...</c>, and a pool has the pages that its list of members names. These
-    /// are not leaks and are excluded.
+    /// configured limit permanently has a child named <c>idle-...</c>, which is not a leak and is excluded.
     /// </summary>
     private string[] Contenders()
     {
@@ -162,9 +161,7 @@ internal sealed class History
             let parent = tree.Find($"{_cluster.Options.Root}/{folder}")
             where parent is not null
             from directory in parent.Children
-            let members = Recipes.Leases.Model.LeaseDocument.Parse(directory.Data)?.Pages?.Members?.ListPages() ?? []
             from contender in directory.Children
-            where !members.Any(page => page.Name.PathIn(directory.Path) == contender.Path)
             where !contender.Path.Contains("/idle-", StringComparison.Ordinal)
             select contender.Path,
         ];
