@@ -134,6 +134,8 @@ public sealed class AlreadyRanTests
                     break;
                 case "drained instance":
                     first.Drain();
+                    await attempt;
+                    await first.DisposeAsync();
                     break;
             }
 

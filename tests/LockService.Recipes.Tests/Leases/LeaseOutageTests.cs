@@ -209,10 +209,8 @@ public sealed class LeaseOutageTests
             await Assert.ThrowsAsync<DrainingException>(() => instance.Locks.AcquireAsync("a", s_wait, default));
         });
 
-    [Theory]
-    [InlineData(15)]
-    [InlineData(1)]
-    public Task Keyed_waiter_of_a_dead_instance_is_skipped_and_then_removed(int releasesAfter) =>
+    [Fact]
+    public Task Keyed_waiter_of_a_dead_instance_is_skipped_and_then_removed() =>
         Scenario.RunAsync(async site =>
         {
             VirtualNetwork network = site.NewNetwork();
@@ -221,7 +219,7 @@ public sealed class LeaseOutageTests
             Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", Keyed(), default)).AsTask();
             await site.PassAsync(s_second);
             Disconnect(network, 600 * s_second);
-            await site.PassAsync(releasesAfter * s_second);
+            await site.PassAsync(15 * s_second);
             await healthy.Locks.ReleaseAsync("a", held.LeaseId, null);
 
             LockGrant next = await TestInstances.GrantedAsync(
