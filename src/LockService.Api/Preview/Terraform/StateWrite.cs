@@ -76,7 +76,7 @@ internal sealed class StateWrite(string name, AnyBody body, LockRecipe locks, Tr
         AcquireResult taken = await locks.AcquireAsync(name, options, cancellationToken);
         if (taken is AcquireResult.Held held)
         {
-            return new StateLocked(held.States[0]);
+            return new StateLocked(held.State);
         }
 
         string leaseId = ((AcquireResult.Granted)taken).Grant.LeaseId;

@@ -152,7 +152,7 @@ internal static class TerraformEndpoints
         return await locks.AcquireAsync(name, options, cancellationToken) switch
         {
             AcquireResult.Granted => TypedResults.Ok(),
-            AcquireResult.Held held => new StateLocked(held.States[0]),
+            AcquireResult.Held held => new StateLocked(held.State),
             // A delayed duplicate of a request whose lock has since been released.
             _ => new LeaseLost(),
         };
