@@ -112,12 +112,8 @@ internal static class ElectionEndpoints
 
     /// <summary>Resign leadership</summary>
     /// <remarks>Ends the leader's lease, and elects the first waiting candidate.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(
-        Command<ReleaseRequest> command,
-        ElectionRecipe elections) =>
-        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Key)
-            ? TypedResults.NoContent()
-            : new LeaseLost();
+    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ReleaseRequest> command, ElectionRecipe elections) =>
+        await elections.ResignAsync(command.Name, command.Body.LeaseId, command.Key) ? TypedResults.NoContent() : new LeaseLost();
 
     /// <summary>Depose the leader</summary>
     /// <remarks>

@@ -68,7 +68,12 @@ internal sealed class AlreadyRan(string name, AcquireResult.AlreadyRan run)
     : ProblemResult(
         LockProblems.AlreadyRan,
         $"'{run.Owner}' has already run the job of the lock '{name}'. Skip the job.",
-        new AlreadyRanProblem { Owner = run.Owner, FencingToken = run.FencingToken, AvailableInMs = run.AvailableIn.ToMilliseconds() }
+        new AlreadyRanProblem
+        {
+            Owner = run.Owner,
+            FencingToken = run.FencingToken,
+            AvailableInMs = run.AvailableIn.ToMilliseconds(),
+        }
     ),
         IEndpointMetadataProvider
 {

@@ -58,14 +58,7 @@ internal static class SemaphoreTranslation
         );
 
     internal static PermitHolderReply ToReply(this PermitHolder holder) =>
-        new(
-            holder.Owner,
-            holder.Permits,
-            holder.FencingToken,
-            holder.AcquiredAt,
-            holder.Remaining.ToMilliseconds(),
-            holder.Metadata
-        );
+        new(holder.Owner, holder.Permits, holder.FencingToken, holder.AcquiredAt, holder.Remaining.ToMilliseconds(), holder.Metadata);
 
     internal static EventStream ToStream(this Subscription<SemaphoreEvent> events) =>
         new(events, async (most, cancellationToken) =>
@@ -77,13 +70,7 @@ internal static class SemaphoreTranslation
         byte[] data = change.State is { } state
             ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<SemaphoreReply>())
             : JsonSerializer.SerializeToUtf8Bytes(
-                new SemaphoreEventReply(
-                    change.Name,
-                    change.Owner,
-                    change.Permits,
-                    change.FencingToken,
-                    change.Remaining?.ToMilliseconds()
-                ),
+                new SemaphoreEventReply(change.Name, change.Owner, change.Permits, change.FencingToken, change.Remaining?.ToMilliseconds()),
                 ContractJson.Of<SemaphoreEventReply>()
             );
         return new SentEvent(LockEventStream.NameOf(change.Type), change.Id, data);

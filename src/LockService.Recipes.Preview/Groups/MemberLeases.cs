@@ -57,7 +57,8 @@ internal sealed class MemberLeases(
         emptyGroups.Schedule(lease.Resource.Path);
     }
 
-    private sealed class MemberParticipant(MemberLeases members, LeaseBindingsReader bindings, Lease lease) : LeaseParticipant(bindings, lease)
+    private sealed class MemberParticipant(MemberLeases members, LeaseBindingsReader bindings, Lease lease)
+        : LeaseParticipant(bindings, lease)
     {
         internal override void AddTo(AtomicWrite write)
         {

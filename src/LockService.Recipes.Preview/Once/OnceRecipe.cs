@@ -154,14 +154,7 @@ internal sealed class OnceRecipe(
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bool isAnswered = false;
-        Task<AcquireResult> acquiring = leases.AcquireAsync(
-            key,
-            options with
-            {
-                IsAnswered = () => isAnswered,
-            },
-            either.Token
-        );
+        Task<AcquireResult> acquiring = leases.AcquireAsync(key, options with { IsAnswered = () => isAnswered }, either.Token);
         Task<OnceResult> value = values.WaitForValueAsync(key, after, either.Token);
         if (await Task.WhenAny(acquiring, value) == value && value.IsCompletedSuccessfully)
         {

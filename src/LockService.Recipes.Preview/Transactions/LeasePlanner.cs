@@ -30,7 +30,9 @@ internal sealed class LeasePlanner(
     {
         foreach (Lease lease in leaseIds.Select(id => Lease.Parse(options.Root, id)).OfType<Lease>())
         {
-            parts.GetOrAdd(PartKind.Lease, lease.Path, () => lease.Resource.Kind == LeaseKind.Group ? members.Enlist(lease) : terminator.Enlist(lease, AddDocument(lease.Resource)));
+            parts.GetOrAdd(PartKind.Lease, lease.Path, () =>
+                lease.Resource.Kind == LeaseKind.Group ? members.Enlist(lease) : terminator.Enlist(lease, AddDocument(lease.Resource))
+            );
         }
 
         DocumentParticipant<LeaseDocument?, bool> AddDocument(LeaseResource resource) =>

@@ -18,10 +18,7 @@ internal sealed class TransactionPlanner(
 )
 {
     /// <summary>Plans a transaction. <paramref name="operations"/> must contain the operations of both branches.</summary>
-    internal TransactionParts Plan(
-        IReadOnlyList<TransactionCondition> conditions,
-        IReadOnlyList<TransactionOperation> operations
-    )
+    internal TransactionParts Plan(IReadOnlyList<TransactionCondition> conditions, IReadOnlyList<TransactionOperation> operations)
     {
         var parts = new TransactionParts(options.Root);
         leases.AddReleases(parts, operations.OfType<TransactionOperation.Release>().Select(release => release.LeaseId));

@@ -59,7 +59,9 @@ internal static class LeaseRegistration
             services.AddKeyedSingleton<Lessor>(kind.Name);
         }
 
-        services.AddSingleton<Func<LeaseKind, ILeaseTerminator>>(provider => kind => provider.GetRequiredKeyedService<ILeaseTerminator>(kind.Name));
+        services.AddSingleton<Func<LeaseKind, ILeaseTerminator>>(provider =>
+            kind => provider.GetRequiredKeyedService<ILeaseTerminator>(kind.Name)
+        );
         foreach (LeaseKind kind in LeaseKind.Queued)
         {
             services.AddKeyedSingleton<ILeaseTerminator>(kind.Name, (provider, _) => provider.GetRequiredService<LeaseTerminator>());

@@ -85,11 +85,7 @@ internal sealed class Lessor(
     /// <param name="name">The resource.</param>
     /// <param name="options">The request.</param>
     /// <param name="cancellationToken">Signals that the client has disconnected.</param>
-    internal Task<AcquireResult> AcquireAsync(
-        string name,
-        AcquireOptions options,
-        CancellationToken cancellationToken
-    )
+    internal Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, CancellationToken cancellationToken)
     {
         LeaseResource resource = Resource(name);
         long arrivedAt = clock.GetTimestamp();
@@ -139,12 +135,12 @@ internal sealed class Lessor(
 
     /// <summary>Ends a lease for its holder. Continues if the client disconnects.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, bool reopens = false) => EndAsync(lease, new LeaseEnd("") { Reopens = reopens }, key);
+    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, bool reopens = false) =>
+        EndAsync(lease, new LeaseEnd("") { Reopens = reopens }, key);
 
     /// <summary>Revokes one lease of a kind that has no lock delay.</summary>
     /// <returns>False if the lease does not exist.</returns>
-    internal Task<bool> RevokeAsync(Lease? lease, KeyedRequest? key) =>
-        EndAsync(lease, new LeaseEnd("", LockEventType.Revoked), key);
+    internal Task<bool> RevokeAsync(Lease? lease, KeyedRequest? key) => EndAsync(lease, new LeaseEnd("", LockEventType.Revoked), key);
 
     /// <summary>Revokes all current leases on a resource. Continues if the client disconnects.</summary>
     internal Task ForceReleaseAsync(string name, ForceReleaseOptions options)
@@ -166,7 +162,8 @@ internal sealed class Lessor(
     private Task<bool> EndAsync(Lease? lease, LeaseEnd end, KeyedRequest? key) =>
         idempotency.RunAsync(
             key?.WithReserve().AsSingleWrite(),
-            async (record, deadline) => lease is not null && await terminator.EndAsync(lease, end with { Node = lease.Node }, deadline, record),
+            async (record, deadline) =>
+                lease is not null && await terminator.EndAsync(lease, end with { Node = lease.Node }, deadline, record),
             _ => true
         );
 

@@ -184,10 +184,7 @@ internal sealed class LockRecipe(
             return null;
         }
 
-        return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs))
-        {
-            Kind = lease.Resource.Kind.Name,
-        };
+        return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs)) { Kind = lease.Resource.Kind.Name };
     }
 
     /// <summary>

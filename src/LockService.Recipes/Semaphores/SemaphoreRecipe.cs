@@ -99,12 +99,7 @@ internal sealed class SemaphoreRecipe(
         {
             // Another request may have changed the limit since. The response, even to a retry, shows what this request set.
             LockState current = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
-            return SemaphoreState.Of(current) with
-            {
-                Version = setBy,
-                Limit = permits,
-                Available = Math.Max(0, permits - current.Held),
-            };
+            return SemaphoreState.Of(current) with { Version = setBy, Limit = permits, Available = Math.Max(0, permits - current.Held) };
         }
         catch (StoreUnavailableException e)
         {

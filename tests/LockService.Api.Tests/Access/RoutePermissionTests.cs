@@ -184,9 +184,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         internal bool IsList => Method == HttpMethod.Get && Route.Count('/') == 2 && !HasName && Route != "/v1/status";
 
         /// <summary>Whether the request names a resource, in its path or its body.</summary>
-        internal bool HasName =>
-            Route.Contains('{', StringComparison.Ordinal)
-            || Route is "/v1/leases/renew" or "/v1/leases/release";
+        internal bool HasName => Route.Contains('{', StringComparison.Ordinal) || Route is "/v1/leases/renew" or "/v1/leases/release";
 
         internal Task<Answer> SendAsync(Caller caller) => caller.SendAsync(Method, Path, Body);
     }

@@ -13,9 +13,7 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
     {
         TestKey[] keys = await service.AddAsync(("audited", ["use locks/a*"]));
         Caller caller = keys[0].CallerOf(service);
-        string lease = (await caller.PostAsync("/v1/locks/a1/acquire"))
-            .Expect(200)
-            .Text("leaseId");
+        string lease = (await caller.PostAsync("/v1/locks/a1/acquire")).Expect(200).Text("leaseId");
         (await caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":["{{lease}}"]}""")).Expect(200);
         (await caller.PostAsync("/v1/locks/b1/acquire")).Expect(403);
 

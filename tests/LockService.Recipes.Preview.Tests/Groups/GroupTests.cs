@@ -247,7 +247,7 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         LeaseState lease = (await instance.Locks.GetLeaseAsync(a.LeaseId, default))!;
         Page<GroupState> page = await instance.Groups.ListAsync("", "", 10, default);
 
-        Assert.Equal(("group", "g", "a"), (lease.Kind, Assert.Single(lease.Names), lease.Holder.Owner));
+        Assert.Equal(("group", "g", "a"), (lease.Kind, lease.Name, lease.Holder.Owner));
         Assert.Null(await instance.Locks.RenewAsync("g", a.LeaseId, null, null, default));
         Assert.Null(await instance.Groups.RenewAsync("other", a.LeaseId, null, null, null, default));
         Assert.Equal(["a", "b"], Assert.Single(page.Items).Members.Select(member => member.Member));

@@ -179,7 +179,9 @@ public sealed class AlreadyRanTests
             Task<AcquireResult> last = three.AcquireAsync("job", s_job, default);
             await site.PassAsync(2 * s_second);
 
-            Assert.IsType<TransactionAnswer.Done>(await TestTransactions.RunAsync(one, [], [new TransactionOperation.Release(run.LeaseId)]));
+            Assert.IsType<TransactionAnswer.Done>(
+                await TestTransactions.RunAsync(one, [], [new TransactionOperation.Release(run.LeaseId)])
+            );
 
             Assert.All(await many.WaitAsync(s_second, site.Clock), result => AssertRan(run, result));
             AssertRan(run, await last.WaitAsync(11 * s_second, site.Clock));

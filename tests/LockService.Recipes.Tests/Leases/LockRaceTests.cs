@@ -13,8 +13,8 @@ using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
-using LockService.Testing;
 using LockService.Store.Transactions;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
@@ -31,9 +31,7 @@ public sealed class LockRaceTests
         {
             await using Coordination observing = site.StartWithoutUpkeep();
             Coordination renewing = site.Start();
-            LockGrant grant = await TestInstances.GrantedAsync(
-                renewing.Locks.AcquireAsync("b", s_try, default)
-            );
+            LockGrant grant = await TestInstances.GrantedAsync(renewing.Locks.AcquireAsync("b", s_try, default));
             Lease lease = Lease.Parse(observing.Get<CoordinationOptions>().Root, grant.LeaseId)!;
             SeenLease seen = (await observing.Get<LeaseReader>().FindAsync([lease], observing.Get<CommitPipelines>().NewDeadline()))[0]!;
             Assert.NotNull(await renewing.Locks.RenewAsync("b", grant.LeaseId, null, null, default));
@@ -56,15 +54,11 @@ public sealed class LockRaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Lock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(
-        bool inTransaction
-    ) =>
+    public Task Lock_can_be_released_after_a_transaction_failed_to_release_it_and_a_key_bound_to_its_lease_changed(bool inTransaction) =>
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start();
-            string lease = (
-                await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))
-            ).LeaseId;
+            string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId;
             await instance.Configuration.PutAsync("k", TestTransactions.Value("0") with { LeaseId = lease }, StateCondition.None, null);
             string ended = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("c", s_try, default))).LeaseId;
             Assert.True(await instance.Locks.ReleaseAsync("c", ended, null));
@@ -154,17 +148,19 @@ public sealed class LockRaceTests
             var ownersSeen = new List<string>();
             var read = leases.Of(LeaseKind.Lock).Documents.Enlist("read");
             var written = leases.Of(LeaseKind.Lock).Documents.Enlist("written");
-            await stale.Get<TransactionRunner>().RunAsync(
-                [read, written],
-                () =>
-                {
-                    ownersSeen.Add(read.Current.Content!.Holders[0].Owner);
-                    read.Apply(current => new(false, current.Content, true));
-                    return written.Apply(current => new(true, current.Content! with { Account = "other" }, true)).IsEffective;
-                },
-                _ => { },
-                stale.Get<CommitPipelines>().NewDeadline()
-            );
+            await stale
+                .Get<TransactionRunner>()
+                .RunAsync(
+                    [read, written],
+                    () =>
+                    {
+                        ownersSeen.Add(read.Current.Content!.Holders[0].Owner);
+                        read.Apply(current => new(false, current.Content, true));
+                        return written.Apply(current => new(true, current.Content! with { Account = "other" }, true)).IsEffective;
+                    },
+                    _ => { },
+                    stale.Get<CommitPipelines>().NewDeadline()
+                );
 
             // The first decision used the cached lock, whose znode had version 0 like the new one.
             Assert.Equal(["first", "second"], ownersSeen);

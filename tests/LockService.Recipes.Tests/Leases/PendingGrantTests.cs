@@ -58,7 +58,12 @@ public sealed class PendingGrantTests
         Scenario.RunAsync(async site =>
         {
             SemaphoreRecipe semaphores = site.Start().Semaphores;
-            var permit = new PermitOptions { Owner = "waiter", Limit = 1, Wait = s_wait.Wait };
+            var permit = new PermitOptions
+            {
+                Owner = "waiter",
+                Limit = 1,
+                Wait = s_wait.Wait,
+            };
             var first = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", permit, default));
             Task<PermitResult> waiting = semaphores.AcquireAsync("s", permit, default);
             await site.PassAsync(s_second);

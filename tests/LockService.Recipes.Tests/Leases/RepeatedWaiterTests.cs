@@ -82,13 +82,7 @@ public sealed class RepeatedWaiterTests
             using var connection = new CancellationTokenSource();
             _ = first.Locks.AcquireAsync("b", Keyed("ann"), connection.Token);
             await site.PassAsync(s_second);
-            Task<AcquireResult> behind = second.Locks.AcquireAsync("b",
-                s_wait with
-                {
-                    Owner = "bob",
-                },
-                default
-            );
+            Task<AcquireResult> behind = second.Locks.AcquireAsync("b", s_wait with { Owner = "bob" }, default);
             await site.PassAsync(s_second);
             Task<AcquireResult> again = second.Locks.AcquireAsync("b", Keyed("ann"), default);
             await site.PassAsync(s_second);

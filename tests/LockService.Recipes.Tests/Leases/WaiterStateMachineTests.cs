@@ -211,12 +211,7 @@ public sealed class WaiterStateMachineTests(ITestOutputHelper output)
             [
                 .. shared,
                 .. When(stored == Stored.Outrun, WaiterEvent.AlreadyRan, stored),
-                .. Unchanged(
-                    WaiterEvent.Failed,
-                    WaiterEvent.Disconnected,
-                    WaiterEvent.LivenessChanged,
-                    WaiterEvent.CheckDue
-                ),
+                .. Unchanged(WaiterEvent.Failed, WaiterEvent.Disconnected, WaiterEvent.LivenessChanged, WaiterEvent.CheckDue),
             ],
             WaiterState.Withdrawing when stored == Stored.Outrun => WithFailures([(WaiterEvent.AlreadyRan, stored)]),
             WaiterState.Withdrawing when !holds => WithFailures([(isQueued ? WaiterEvent.Completed : WaiterEvent.Dropped, left)]),

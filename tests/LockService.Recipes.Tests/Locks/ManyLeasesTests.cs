@@ -26,9 +26,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await one.Locks.ReleaseAsync("gone", gone);
         string exclusive = await LockAsync(one, "a");
         string shared = (
-            await TestInstances.GrantedAsync(
-                one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared }, default)
-            )
+            await TestInstances.GrantedAsync(one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared }, default))
         ).LeaseId;
         string lead = (await TestElections.ElectedAsync(one.Elections.CampaignAsync("e", TestElections.Candidate("x"), default))).LeaseId;
 
@@ -55,11 +53,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string exclusive = await LockAsync(one, "a");
         string shared = (
-            await TestInstances.GrantedAsync(
-                one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared },
-                    default
-                )
-            )
+            await TestInstances.GrantedAsync(one.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared }, default))
         ).LeaseId;
         Task<AcquireResult>[] waiting = [.. s_names.Select(name => one.Locks.AcquireAsync(name, s_try with { Wait = s_long }, default))];
         foreach (string name in s_names)

@@ -67,14 +67,7 @@ public sealed class ParkedWaiterTests
     }
 
     private static Task<AcquireResult> AskAsync(Coordination instance, string owner) =>
-        instance.Locks.AcquireAsync("a",
-            s_long with
-            {
-                Owner = owner,
-                Key = TestKeys.Request(owner),
-            },
-            default
-        );
+        instance.Locks.AcquireAsync("a", s_long with { Owner = owner, Key = TestKeys.Request(owner) }, default);
 
     private static async Task<string> WaitersAsync(Coordination instance, string name) =>
         string.Join(',', (await instance.Locks.GetAsync(name, default)).Waiters.Select(waiter => waiter.Owner));

@@ -152,9 +152,7 @@ public abstract class EverySemaphoreWriteTests(ZooKeeperFixture zookeeper, LossR
             case Change.Release or Change.HandOver:
                 return await semaphores.ReleaseAsync("s", leaseId!, key) ? Done : "lost";
             case Change.Setting or Change.KeyedSetting:
-                return await semaphores.SetAsync("s", 7, StateCondition.None, key, default) is null
-                    ? "refused"
-                    : Done;
+                return await semaphores.SetAsync("s", 7, StateCondition.None, key, default) is null ? "refused" : Done;
             case Change.Removal or Change.KeyedForcedRemoval:
                 ForceReleaseOptions? force = change == Change.Removal ? null : new ForceReleaseOptions { Caller = "me" };
                 return await semaphores.RemoveAsync("s", force, StateCondition.None, key) == RemoveResult.Removed ? Done : "refused";

@@ -64,15 +64,11 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         Assert.Null(await _one.SetAsync("s", 2, new StateCondition(Exists: true), null, default));
         SemaphoreState set = (await _one.SetAsync("s", 2, new StateCondition(Exists: false), null, default))!;
-        Assert.Null(
-            await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version!.Value - 1]), null, default)
-        );
+        Assert.Null(await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version!.Value - 1]), null, default));
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(2, limit: 2), default));
         Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
 
-        SemaphoreState changed = (
-            await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version.Value]), null, default)
-        )!;
+        SemaphoreState changed = (await _two.SetAsync("s", 5, new StateCondition(Versions: [set.Version.Value]), null, default))!;
 
         Assert.True(changed.Version > set.Version);
         Assert.Equal(

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using LockService.Recipes.Leases.Model;
+using System.Text.Json.Serialization;
 using LockService.Store.Commit;
 using LockService.Store.Pages;
 using Xunit;
@@ -10,7 +10,7 @@ public sealed class PagedListTests
 {
     private const int PageEntries = 8;
 
-    private readonly PagedList<string> _list = new(LeaseRecordJson.Default.StoredPageString, _ => 400);
+    private readonly PagedList<string> _list = new(PagedListJson.Default.StoredPageString, _ => 400);
     private readonly Dictionary<string, byte[]> _znodes = [];
     private PageIndex<string>? _index;
 
@@ -75,7 +75,7 @@ public sealed class PagedListTests
             )
         );
 
-        var json = LeaseRecordJson.Default.PageIndexString;
+        var json = PagedListJson.Default.PageIndexString;
         PageIndex<string> stored = JsonSerializer.Deserialize(JsonSerializer.Serialize(next, json), json)!;
         var pages = stored.ListPages().ToDictionary(page => page.Name, page => new PageData(_znodes[page.Name.PathIn("")]));
         (string[] read, _index) = _list.Load(stored, next.Inline!, pages)!.Value;
@@ -84,3 +84,7 @@ public sealed class PagedListTests
         return [.. read];
     }
 }
+
+[JsonSerializable(typeof(StoredPage<string>))]
+[JsonSerializable(typeof(PageIndex<string>))]
+internal sealed partial class PagedListJson : JsonSerializerContext;

@@ -145,10 +145,7 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
         );
         return from waiter in Before.Waiters.TakeWhile(candidate => candidate != former)
             let present = After.Waiters.FirstOrDefault(candidate => candidate.Node == waiter.Node)
-            where
-                present is not null
-                && !waiter.IsPaused
-                && !present.IsPaused
+            where present is not null && !waiter.IsPaused && !present.IsPaused
             select present;
     }
 }
@@ -219,14 +216,7 @@ internal sealed record LoggedPage<T>(long[] Positions, T[] Items);
 /// <param name="IsDelay">
 /// Whether the entry is a lock delay, which keeps the lock unavailable after an expiry, and not a real holder.
 /// </param>
-internal sealed record LoggedHolder(
-    string Node,
-    string Owner,
-    int Mode,
-    int Permits,
-    long Token,
-    bool IsDelay
-)
+internal sealed record LoggedHolder(string Node, string Owner, int Mode, int Permits, long Token, bool IsDelay)
 {
     internal bool IsShared => Mode == 1;
 
@@ -237,12 +227,7 @@ internal sealed record LoggedHolder(
 /// <param name="Session">The name of the ephemeral znode of the waiter's instance.</param>
 /// <param name="Lease">The requested lease.</param>
 /// <param name="IsPaused">Whether the waiter is skipped because its client may be unreachable.</param>
-internal sealed record LoggedWaiter(
-    string Node,
-    string Session,
-    LoggedLease Lease,
-    bool IsPaused
-);
+internal sealed record LoggedWaiter(string Node, string Session, LoggedLease Lease, bool IsPaused);
 
 /// <param name="Owner">The holder's name.</param>
 /// <param name="MinHoldMs">The minimum hold time, or 0.</param>

@@ -34,10 +34,15 @@ public static class RunChecker
         HashSet<(string Lock, string Owner)> outrun = [];
         foreach (QueueStep step in steps)
         {
-            IEnumerable<string> ended = step.Before.Holders.Where(holder => !holder.IsDelay).ExceptBy(step.After.Holders.Select(holder => holder.Node), holder => holder.Node).Select(holder => holder.Owner);
+            IEnumerable<string> ended = step
+                .Before.Holders.Where(holder => !holder.IsDelay)
+                .ExceptBy(step.After.Holders.Select(holder => holder.Node), holder => holder.Node)
+                .Select(holder => holder.Owner);
             if (ended.Any(completed.Contains))
             {
-                outrun.UnionWith(step.Before.Waiters.Where(waiter => waiter.Lease.MinHoldMs > 0).Select(waiter => (step.Name, waiter.Lease.Owner)));
+                outrun.UnionWith(
+                    step.Before.Waiters.Where(waiter => waiter.Lease.MinHoldMs > 0).Select(waiter => (step.Name, waiter.Lease.Owner))
+                );
             }
 
             foreach (LoggedHolder holder in step.Granted.Where(holder => outrun.Contains((step.Name, holder.Owner))))
@@ -61,7 +66,12 @@ public static class RunChecker
         {
             yield return $"A job was skipped because of a run that had not completed: {skipped}.";
         }
-        else if (!run.Shared && Array.Exists(ofLock, o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && o.Token > run.Token && o.Completed < skipped.Invoked))
+        else if (
+            !run.Shared
+            && Array.Exists(ofLock, o =>
+                o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && o.Token > run.Token && o.Completed < skipped.Invoked
+            )
+        )
         {
             yield return $"A job was skipped because of a run whose hold had ended before the request: {skipped}.";
         }

@@ -44,12 +44,17 @@ public sealed class RunCheckerTests
     /// <param name="operations">The history.</param>
     /// <param name="queues">The state after each transaction, as "holders|waiters", with one letter for each client.</param>
     private static IReadOnlyList<string> Check(LockOperation[] operations, params string[] queues) =>
-        RunChecker.Check(queues.Select((queue, i) => new LoggedTransaction(i + 1, [Write(queue.Split('|'))])), Parent, History(operations)).Violations;
+        RunChecker
+            .Check(queues.Select((queue, i) => new LoggedTransaction(i + 1, [Write(queue.Split('|'))])), Parent, History(operations))
+            .Violations;
 
     private static LoggedChange Write(string[] sides)
     {
         string holders = string.Join(',', sides[0].Select(name => $$"""{"node":"{{name}}","owner":"{{name}}"}"""));
-        string waiters = string.Join(',', sides[1].Select(name => $$"""{"lease":{"owner":"{{name}}","minHoldMs":1000},"node":"{{name}}"}"""));
+        string waiters = string.Join(
+            ',',
+            sides[1].Select(name => $$"""{"lease":{"owner":"{{name}}","minHoldMs":1000},"node":"{{name}}"}""")
+        );
         return new($"{Parent}/l", $$"""{"holders":[{{holders}}],"waiters":[{{waiters}}]}""");
     }
 }

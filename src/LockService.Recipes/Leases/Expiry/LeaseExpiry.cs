@@ -12,11 +12,8 @@ namespace LockService.Recipes.Leases.Expiry;
 /// <see cref="Placeholder"/> of a queue that has waiters but no holder. In that case, removes the queue's dead waiters and grants the next
 /// lease.
 /// </summary>
-internal sealed class LeaseExpiry(
-    Func<LeaseKind, ILeaseTerminator> terminatorOf,
-    WaiterRecovery recovery,
-    CommitPipelines pipelines
-) : IExpiryHandler
+internal sealed class LeaseExpiry(Func<LeaseKind, ILeaseTerminator> terminatorOf, WaiterRecovery recovery, CommitPipelines pipelines)
+    : IExpiryHandler
 {
     public TimeSpan? ReadTtl(NodeData node) => LeaseRecord.Parse(node.Data) is { TtlMs: > 0 } record ? record.Lease : null;
 

@@ -67,9 +67,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>The approximate size in the queue's znode.</summary>
     [JsonIgnore]
-    internal int Bytes =>
-        (MinHoldMs > 0 || DelayMs > 0 ? 170 : 100)
-        + StoredJson.SizeOf(Owner);
+    internal int Bytes => (MinHoldMs > 0 || DelayMs > 0 ? 170 : 100) + StoredJson.SizeOf(Owner);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 
@@ -100,7 +98,16 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
             MinHoldMs = IsDelay ? MinHoldMs : 0,
             Account = Account,
         };
-        return delay with { Record = new LeaseRecord { Owner = Owner, Account = Account, TtlMs = delay.TtlMs, Instance = instance } };
+        return delay with
+        {
+            Record = new LeaseRecord
+            {
+                Owner = Owner,
+                Account = Account,
+                TtlMs = delay.TtlMs,
+                Instance = instance,
+            },
+        };
     }
 }
 

@@ -31,10 +31,7 @@ internal sealed record Lease(LeaseResource Resource, string Node)
     /// request.
     /// </summary>
     internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
-        new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt)
-        {
-            Permits = record.Permits,
-        };
+        new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt) { Permits = record.Permits };
 
     /// <summary>Generates a random name for a lease's znode. Names are never reused, which protects against the ABA problem.</summary>
     internal static string NewNode(LeaseKind kind) => kind.Code + RandomSource.Text(RandomCharacters);

@@ -191,7 +191,11 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// Turns a waiter into a holder. Other attempts with the same idempotency key are dropped; they then return the same lease, from the
     /// idempotency record.
     /// </summary>
-    private LeaseDocument Grant(Waiter waiter) => Leave(waiter.Node).Drop(waiter.HasSameKeyAs) with { Holders = [.. Holders, Holder.Of(waiter)] };
+    private LeaseDocument Grant(Waiter waiter) =>
+        Leave(waiter.Node).Drop(waiter.HasSameKeyAs) with
+        {
+            Holders = [.. Holders, Holder.Of(waiter)],
+        };
 
     /// <summary>Creates a semaphore implicitly if the request names a limit, and checks the request against the limit.</summary>
     /// <param name="document">The semaphore's holders and waiters.</param>

@@ -69,5 +69,9 @@ internal sealed record LeasePages(PageIndex<Holder>? Holders, PageIndex<Waiter>?
 
     /// <summary>Returns the part of the document that its own znode stores.</summary>
     internal LeaseDocument InlinePartOf(LeaseDocument document) =>
-        document with { Holders = Holders?.Inline ?? document.Holders, Waiters = Waiters?.Inline ?? document.Waiters };
+        document with
+        {
+            Holders = Holders?.Inline ?? document.Holders,
+            Waiters = Waiters?.Inline ?? document.Waiters,
+        };
 }

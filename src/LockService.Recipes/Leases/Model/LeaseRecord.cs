@@ -96,7 +96,8 @@ internal sealed record LeaseRecord : StoredRecord
     internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
 
     /// <summary>The paths of all znodes of the lease, starting with its own. They are created and deleted atomically.</summary>
-    internal IReadOnlyList<string> NodesOf(string path) => MemberNode is null ? [path] : [path, $"{LeaseResource.PathOf(path)}/{MemberNode}"];
+    internal IReadOnlyList<string> NodesOf(string path) =>
+        MemberNode is null ? [path] : [path, $"{LeaseResource.PathOf(path)}/{MemberNode}"];
 }
 
 /// <summary>A lease's record and its fencing token. The instance caches this, so that a renewal need not read the lease's znode.</summary>

@@ -75,5 +75,12 @@ internal sealed record LeaseRequest
         };
 
     /// <summary>The request's entry in the queue.</summary>
-    internal Waiter ToWaiter(string session) => new() { Node = Node, Session = session, Lease = Template, Key = Key };
+    internal Waiter ToWaiter(string session) =>
+        new()
+        {
+            Node = Node,
+            Session = session,
+            Lease = Template,
+            Key = Key,
+        };
 }

@@ -117,7 +117,8 @@ internal sealed class LeaseNodes(
             }
         }
 
-        IEnumerable<Waiter> outrun = after.LastRun == old.LastRun ? [] : after.Waiters.Where(waiter => after.HasRunFor(waiter) && !old.HasRunFor(waiter));
+        IEnumerable<Waiter> outrun =
+            after.LastRun == old.LastRun ? [] : after.Waiters.Where(waiter => after.HasRunFor(waiter) && !old.HasRunFor(waiter));
         IEnumerable<Waiter> rejected = DroppedWaiters(removed, added, after).Concat(outrun);
         foreach (Waiter waiter in rejected.Where(waiter => localWaiters.Find(waiter.Node) is null).Take(MaxNotices))
         {

@@ -200,11 +200,7 @@ internal sealed class LeasePolicy(
 
         bool needsSharedTime = grant.Lease.MinHoldMs > 0 || grant.Lease.MaxHoldMs > 0;
         long sharedNow = needsSharedTime && sharedClock.IsKnown ? sharedClock.Latest : 0;
-        LeaseRecord lease = grant.Lease with
-        {
-            Since = now,
-            HeldFrom = grant.Lease.MaxHoldMs > 0 ? sharedNow : 0,
-        };
+        LeaseRecord lease = grant.Lease with { Since = now, HeldFrom = grant.Lease.MaxHoldMs > 0 ? sharedNow : 0 };
         return holder with
         {
             HeldFrom = grant.Lease.MinHoldMs > 0 ? sharedNow : holder.HeldFrom,

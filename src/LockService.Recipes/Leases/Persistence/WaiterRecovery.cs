@@ -53,11 +53,7 @@ internal sealed class WaiterRecovery(
         if (!lifetime.Stopping.IsCancellationRequested)
         {
             cleanups.Run(() =>
-                leaseStore.ChangeAsync(
-                    resource,
-                    document => document.Drop(waiter => waiter.Session == session),
-                    pipelines.NewDeadline()
-                )
+                leaseStore.ChangeAsync(resource, document => document.Drop(waiter => waiter.Session == session), pipelines.NewDeadline())
             );
         }
     }

@@ -238,12 +238,7 @@ internal sealed class LeaseFeed<TEvent>(
         /// <summary>Whether the expiring-soon event for this version of the lease has been published, or is not needed.</summary>
         internal bool IsWarned { get; set; }
 
-        internal Holder ToHolder() =>
-            new(node, record.Owner, record.Mode)
-            {
-                Permits = record.Permits,
-                Token = Token ?? 0,
-            };
+        internal Holder ToHolder() => new(node, record.Owner, record.Mode) { Permits = record.Permits, Token = Token ?? 0 };
     }
 }
 

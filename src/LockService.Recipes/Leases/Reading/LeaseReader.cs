@@ -104,11 +104,7 @@ internal sealed class LeaseReader(
         }
 
         LeaseRecord record = seen.Held.Record;
-        Holder holder = new(lease.Node, record.Owner, record.Mode)
-        {
-            Permits = record.Permits,
-            Token = seen.Held.Token,
-        };
+        Holder holder = new(lease.Node, record.Owner, record.Mode) { Permits = record.Permits, Token = seen.Held.Token };
         return (Describe(lease.Resource, holder, record, value: null), seen);
     }
 

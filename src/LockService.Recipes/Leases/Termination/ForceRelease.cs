@@ -108,7 +108,10 @@ internal sealed partial class ForceRelease(
     {
         string[] paths = [.. resource.HolderPaths(document)];
         NodeData?[] nodes = await store.ReadAsync((client, token) => reads.GetDataAsync(client, paths, latest: false, token), deadline);
-        return new Targets(resource, [.. document.Holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]);
+        return new Targets(
+            resource,
+            [.. document.Holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]
+        );
     }
 
     /// <returns>The victims that were still holders.</returns>

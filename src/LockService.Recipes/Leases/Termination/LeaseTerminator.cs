@@ -56,7 +56,11 @@ internal sealed class LeaseTerminator(
         (end, document.HolderOf(end.Node)) switch
         {
             ({ Reason: not null }, { DelayMs: > 0 } holder) => end with { Delay = NewDelay(holder, holder.DelayMs) },
-            ({ Reason: null, Reopens: false }, { MinHoldMs: > 0 } holder) => end with { Delay = RestOfMinHold(holder), CompletesRun = true },
+            ({ Reason: null, Reopens: false }, { MinHoldMs: > 0 } holder) => end with
+            {
+                Delay = RestOfMinHold(holder),
+                CompletesRun = true,
+            },
             _ => end,
         };
 
@@ -78,7 +82,8 @@ internal sealed class LeaseTerminator(
     internal LeaseParticipant Enlist(Lease lease) => new(bindings, lease);
 
     /// <summary>Creates the participant through which a transaction can release a lease from its queue.</summary>
-    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> queue) => new QueuedLease(this, findings, bindings, lease, queue);
+    internal LeaseParticipant Enlist(Lease lease, DocumentParticipant<LeaseDocument?, bool> queue) =>
+        new QueuedLease(this, findings, bindings, lease, queue);
 
     private Holder NewDelay(Holder ended, long ms, long opensAt = 0) =>
         new(Holder.NewDelayNode(), ended.Owner, LockMode.Exclusive)

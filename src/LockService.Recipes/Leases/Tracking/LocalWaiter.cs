@@ -151,6 +151,5 @@ internal sealed class LocalWaiters(CoordinationOptions options)
     /// Returns whether the given waiter is responsible for the periodic check of the resource's queue. The first local waiter to ask is
     /// responsible until it leaves. One check per resource is enough, and its cost then does not grow with the number of waiters.
     /// </summary>
-    internal bool TryBecomeChecker(LocalWaiter waiter) =>
-        _checkerByResource.GetOrAdd(waiter.Request.Resource.Path, waiter) == waiter;
+    internal bool TryBecomeChecker(LocalWaiter waiter) => _checkerByResource.GetOrAdd(waiter.Request.Resource.Path, waiter) == waiter;
 }

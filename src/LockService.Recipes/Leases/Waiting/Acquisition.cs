@@ -198,7 +198,12 @@ internal sealed class Acquisition(
             case WaiterResponse.Dropped:
                 return await rejection.DescribeDroppedAsync(request, HasQueued, cancellationToken);
             case WaiterResponse.TooManyWaiters:
-                throw new TooManyWaitersException(request.Resource.Kind.Name, request.Resource.Name, LeaseDocument.MaxWaiters, LeaseDocument.MaxBytes);
+                throw new TooManyWaitersException(
+                    request.Resource.Kind.Name,
+                    request.Resource.Name,
+                    LeaseDocument.MaxWaiters,
+                    LeaseDocument.MaxBytes
+                );
             case WaiterResponse.Draining:
                 throw new DrainingException();
             case WaiterResponse.Cancelled:
@@ -311,7 +316,8 @@ internal sealed class Acquisition(
         return HasLease(change.After) ? WaiterEvent.Granted : outcome;
     }
 
-    private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) => leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
+    private Task<LeaseChange> ChangeAsync(Func<LeaseDocument, LeaseDocument> change) =>
+        leaseStore.ChangeAsync(request.Resource, change, pipelines.NewDeadline());
 
     /// <summary>
     /// Whether the lease has been granted. This also looks for the lease in <paramref name="seen"/>, because that queue can show a grant

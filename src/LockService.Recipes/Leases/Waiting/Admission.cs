@@ -83,7 +83,8 @@ internal static class Admission
 
     /// <summary>Whether the request is granted its lease once the <see cref="LeaseDocument.UnsavedPauses"/> are stored.</summary>
     private static bool IsNextAfterPauses(LeaseDocument document, string node) =>
-        document.UnsavedPauses is { } unsaved && document.Drop(waiter => unsaved.Contains(waiter.Node)).Advance().HolderOf(node) is not null;
+        document.UnsavedPauses is { } unsaved
+        && document.Drop(waiter => unsaved.Contains(waiter.Node)).Advance().HolderOf(node) is not null;
 
     /// <summary>
     /// Removes a waiter whose wait has timed out, and its earlier attempts, which are behind it (<see cref="LeaseDocument.Enter"/>). An

@@ -96,7 +96,8 @@ internal sealed class RemoteGrantWatcher(
         {
             LeaseResource resource = waiter.Request.Resource;
             NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
-            LeaseDocument document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop) ?? LeaseDocument.Empty;
+            LeaseDocument document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop)
+                ?? LeaseDocument.Empty;
             waiter.NotifyFrom(document);
 
             // A write notifies only a limited number of waiters.

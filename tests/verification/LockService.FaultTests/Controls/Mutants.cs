@@ -42,7 +42,14 @@ internal static class Mutants
             Name = "exclusive-grant-despite-readers",
             Guard = "An exclusive lease is granted only when no holder remains, including shared holders.",
             Checker = "exclusion",
-            Edits = [new(LeaseDocument, "_ => Holders.Length == 0,", "_ => Array.TrueForAll(Holders, holder => holder.Mode == LockMode.Shared),")],
+            Edits =
+            [
+                new(
+                    LeaseDocument,
+                    "_ => Holders.Length == 0,",
+                    "_ => Array.TrueForAll(Holders, holder => holder.Mode == LockMode.Shared),"
+                ),
+            ],
         },
         new()
         {
@@ -106,14 +113,7 @@ internal static class Mutants
             Name = "minimum-hold-ignored",
             Guard = "A released lock stays unavailable until its minimum hold time has elapsed.",
             Checker = "jobs",
-            Edits =
-            [
-                new(
-                    Recipes + "Leases/Termination/LeaseTerminator.cs",
-                    "return age < holder.MinHoldMs ?",
-                    "return age < 0 ?"
-                ),
-            ],
+            Edits = [new(Recipes + "Leases/Termination/LeaseTerminator.cs", "return age < holder.MinHoldMs ?", "return age < 0 ?")],
         },
     ];
 
@@ -287,7 +287,13 @@ internal static class Mutants
     /// is true.
     /// </summary>
     internal static Edit[] OvertakenIf(string condition) =>
-        [new(LeaseDocument, "Array.Find(Waiters, waiter => !waiter.IsPaused", $"Array.Find(Waiters, waiter => (Fits(waiter) || !({condition})) && !waiter.IsPaused")];
+        [
+            new(
+                LeaseDocument,
+                "Array.Find(Waiters, waiter => !waiter.IsPaused",
+                $"Array.Find(Waiters, waiter => (Fits(waiter) || !({condition})) && !waiter.IsPaused"
+            ),
+        ];
 
     internal static IReadOnlyList<Mutant> All { get; } = [.. s_locks, .. s_changes, .. s_recovery, .. s_queues, .. s_groups, .. s_barriers];
 }

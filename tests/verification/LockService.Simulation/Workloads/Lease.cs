@@ -165,6 +165,5 @@ internal sealed record SomePermits(string Name, int Count) : Prize(Name, true)
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
         service.Semaphores.ReleaseAsync(Name, leaseId, key);
 
-    private static Lease Of(PermitGrant grant) =>
-        new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
+    private static Lease Of(PermitGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited);
 }

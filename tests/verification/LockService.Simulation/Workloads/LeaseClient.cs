@@ -272,13 +272,7 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
         }
         else if (answer.Value is { } lease)
         {
-            told = told with
-            {
-                LeaseId = lease.Id,
-                Token = lease.Token,
-                Ttl = lease.Ttl * certain,
-                Waited = lease.Waited * certain,
-            };
+            told = told with { LeaseId = lease.Id, Token = lease.Token, Ttl = lease.Ttl * certain, Waited = lease.Waited * certain };
         }
 
         history.Add(told);

@@ -212,7 +212,10 @@ internal sealed class LeaseWorkload : IWorkload
                     Reopens = _kind == LeaseKind.Jobs && _random.Next(4) == 0,
                     IsReacquired = _random.Next(3) == 0,
                     LockDelay = _kind == LeaseKind.Jobs && _features.LockDelays && _random.Next(4) == 0 ? Between(0, 1_000) : TimeSpan.Zero,
-                    MinHold = _kind == LeaseKind.Jobs && _random.Next(100) < _features.MinHoldPercent ? Between(1, _random.Next(2) == 0 ? 20 : 6_000) : TimeSpan.Zero,
+                    MinHold =
+                        _kind == LeaseKind.Jobs && _random.Next(100) < _features.MinHoldPercent
+                            ? Between(1, _random.Next(2) == 0 ? 20 : 6_000)
+                            : TimeSpan.Zero,
                 };
         }
     }

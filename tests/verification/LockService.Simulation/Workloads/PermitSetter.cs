@@ -85,13 +85,7 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
                 async (service, aborted) =>
                     new Answer<SemaphoreState?>(
                         Answer<SemaphoreState?>.Ok,
-                        await service.Semaphores.SetAsync(
-                            name,
-                            limit,
-                            StateCondition.None,
-                            Caller.Key("set", key),
-                            aborted
-                        )
+                        await service.Semaphores.SetAsync(name, limit, StateCondition.None, Caller.Key("set", key), aborted)
                     ),
                 repeats: repeats
             );
