@@ -7,7 +7,6 @@ using LockService.Api.Leases;
 using LockService.Api.Locks;
 using LockService.Api.OpenApi;
 using LockService.Api.Preview;
-using LockService.Api.Preview.Mcp;
 using LockService.Api.Queues;
 using LockService.Api.Requests;
 using LockService.Api.Responses;
@@ -64,7 +63,6 @@ internal sealed partial class Program
         app.UseCallers();
         app.Use(ApiPaths.KeepEncodedSlashesAsync);
         app.UsePathBase(app.Services.GetOptions<ServerOptions>().Prefix);
-        app.UseMiddleware<RequestPipeline>();
         app.UseRouting();
         app.UseMiddleware<Audit>();
         app.UseMiddleware<RequestConventions>();
@@ -82,7 +80,7 @@ internal sealed partial class Program
         recipes.MapQueues();
         recipes.MapSemaphores();
         recipes.MapElections();
-        app.MapPreview(recipes);
+        recipes.MapPreview();
 
         app.MapService();
         app.MapMetrics();

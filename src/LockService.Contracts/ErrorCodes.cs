@@ -28,7 +28,7 @@ public static class ErrorCodes
     /// <summary>404. The route or the resource does not exist.</summary>
     public const string NotFound = "not-found";
 
-    /// <summary>404, or 410 for Terraform. The operator has disabled a preview feature that the request needs.</summary>
+    /// <summary>404. The operator has disabled a preview feature that the request needs.</summary>
     public const string FeatureDisabled = "feature-disabled";
 
     /// <summary>405. The route exists but does not support this HTTP method.</summary>

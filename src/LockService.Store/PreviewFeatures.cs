@@ -31,15 +31,6 @@ public enum PreviewFeatures
     /// <summary>Transactions.</summary>
     Transactions = 1 << 7,
 
-    /// <summary>The MCP server.</summary>
-    Mcp = 1 << 8,
-
-    /// <summary>The Terraform state backend, which stores states as configuration keys.</summary>
-    Terraform = 1 << 9,
-
-    /// <summary>Dapr's lock API.</summary>
-    Dapr = 1 << 10,
-
     /// <summary>Locks that are shared with Curator or kazoo clients.</summary>
     Bridges = 1 << 11,
 

@@ -100,7 +100,7 @@ internal static class AccessCheck
     {
         Verb verb = access.VerbOf(context.Request.Method);
         bool isNamed = access.Kind is null;
-        if (access.IsNamedInPath && context.Request.RouteValues.TryGetValue(LoggedPath.Name, out object? name))
+        if (context.Request.RouteValues.TryGetValue(LoggedPath.Name, out object? name))
         {
             Require(caller, verb, access.Kind!, (string)name!);
             isNamed = true;

@@ -21,7 +21,7 @@ internal sealed class KeyAuthentication(
 
     private static readonly Task<AuthenticateResult> s_nothing = Task.FromResult(AuthenticateResult.NoResult());
 
-    /// <summary>Returns the bearer credential, or the key from the endpoint's alternative location. Empty if there is none.</summary>
+    /// <summary>Returns the bearer credential. Empty if there is none.</summary>
     internal static ReadOnlySpan<char> CredentialOf(HttpContext context)
     {
         ReadOnlySpan<char> header = context.Request.Headers.Authorization.ToString();
@@ -30,7 +30,7 @@ internal sealed class KeyAuthentication(
             && header[SchemeName.Length] == ' '
             && header.StartsWith(SchemeName, StringComparison.OrdinalIgnoreCase)
             ? header[(SchemeName.Length + 1)..].Trim(' ')
-            : context.GetEndpoint()?.Metadata.GetMetadata<AlternativeKeyLocation>()?.Find(context.Request);
+            : [];
     }
 
     /// <summary>Sets the challenge header, and returns the 401 response for a rejected credential.</summary>

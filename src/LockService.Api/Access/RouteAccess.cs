@@ -6,10 +6,7 @@ namespace LockService.Api.Access;
 /// <param name="Kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
 /// <param name="Verb">The required permission level, or null to derive it from the HTTP method.</param>
 /// <param name="Area">The area with which operators can make the endpoint public, or null if it always requires authentication.</param>
-/// <param name="IsNamedInPath">
-/// Whether the name in the path is a resource name. If not, <c>PrefixedName</c> builds and checks the resource name.
-/// </param>
-internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area, bool IsNamedInPath)
+internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area)
 {
     /// <summary>The kind for endpoints about the service as a whole. It has no names, so only a permission on <c>*</c> covers it.</summary>
     internal const string Service = "service";
@@ -55,13 +52,11 @@ internal static class RouteAccessExtensions
     /// <param name="kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
     /// <param name="verb">The required level, if it differs from the default of <see cref="RouteAccess.VerbOf"/>.</param>
     /// <param name="area">The area with which operators can make the endpoints public.</param>
-    /// <param name="isNamedInPath">False if <c>PrefixedName</c> builds the resource names.</param>
     internal static TBuilder WithPermission<TBuilder>(
         this TBuilder endpoints,
         string? kind,
         Verb? verb = null,
-        PublicArea? area = null,
-        bool isNamedInPath = true
+        PublicArea? area = null
     )
         where TBuilder : IEndpointConventionBuilder
     {
@@ -70,6 +65,6 @@ internal static class RouteAccessExtensions
             group.ServiceProvider.GetRequiredService<ResourceKinds>().All.Add(kind);
         }
 
-        return endpoints.WithMetadata(new RouteAccess(kind, verb, area, isNamedInPath));
+        return endpoints.WithMetadata(new RouteAccess(kind, verb, area));
     }
 }

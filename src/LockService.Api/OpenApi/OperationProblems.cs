@@ -32,7 +32,7 @@ internal static class OperationProblems
             .ThenBy(kind => kind.Record == typeof(Problem));
         foreach (IGrouping<int, ProblemKind> status in sorted.GroupBy(kind => kind.Status))
         {
-            string name = string.Join("-or-", status.Select(kind => ExampleOf(kind, context.Document).Reference.Id));
+            string name = string.Join("-or-", status.Select(kind => kind.Code));
             if (context.Document.Components!.Responses?.ContainsKey(name) is not true)
             {
                 context.Document.AddComponent<IOpenApiResponse>(name, NewResponse([.. status], context));
@@ -65,9 +65,9 @@ internal static class OperationProblems
             yield return ProblemKind.QuotaExceeded;
         }
 
-        foreach (RequiredFeature feature in context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeature>())
+        if (context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<RequiredFeature>().Any())
         {
-            yield return feature.Kind;
+            yield return ProblemKind.FeatureDisabled;
         }
 
         yield return ProblemKind.InternalError;
@@ -145,9 +145,7 @@ internal static class OperationProblems
 
     private static OpenApiExampleReference ExampleOf(ProblemKind kind, OpenApiDocument document)
     {
-        // The same code can occur with different statuses, and each needs its own example.
-        string name = StatusOf(kind.Code) is { } other && other != kind.Status ? $"{kind.Code}-{kind.Status}" : kind.Code;
-        if (StatusOf(name) is null)
+        if (document.Components!.Examples?.ContainsKey(kind.Code) is not true)
         {
             JsonObject problem = JsonNode.Parse(new ProblemResult(kind, kind.Example).ToJson(Trace, PathString.Empty))!.AsObject();
             foreach ((string member, JsonNode? value) in JsonNode.Parse(kind.ExampleFields ?? "{}")!.AsObject())
@@ -155,12 +153,9 @@ internal static class OperationProblems
                 problem[member] = value!.DeepClone();
             }
 
-            document.AddComponent<IOpenApiExample>(name, new OpenApiExample { Summary = kind.Title, Value = problem });
+            document.AddComponent<IOpenApiExample>(kind.Code, new OpenApiExample { Summary = kind.Title, Value = problem });
         }
 
-        return new OpenApiExampleReference(name, document);
-
-        int? StatusOf(string example) =>
-            document.Components!.Examples?.TryGetValue(example, out IOpenApiExample? known) is true ? (int)known.Value!["status"]! : null;
+        return new OpenApiExampleReference(kind.Code, document);
     }
 }

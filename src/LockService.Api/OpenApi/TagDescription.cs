@@ -1,4 +1,5 @@
 using LockService.Api.Requests;
+using LockService.Store;
 
 namespace LockService.Api.OpenApi;
 
@@ -13,6 +14,6 @@ internal static class TagDescriptionExtensions
         group.WithTags(name).WithMetadata(new TagDescription(text));
 
     /// <summary>Like <see cref="WithTag"/>, for a feature whose API may change in a minor release, and that can be disabled.</summary>
-    internal static RouteGroupBuilder WithPreviewTag(this RouteGroupBuilder group, RequiredFeature feature, string name, string text) =>
-        group.WithTags(name).WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), feature);
+    internal static RouteGroupBuilder WithPreviewTag(this RouteGroupBuilder group, PreviewFeatures feature, string name, string text) =>
+        group.WithTags(name).WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), new RequiredFeature(feature));
 }

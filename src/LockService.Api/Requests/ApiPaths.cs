@@ -5,20 +5,7 @@ namespace LockService.Api.Requests;
 /// <summary>Recognizes the paths of the coordination API, as opposed to probes, metrics, documentation and the console.</summary>
 internal static class ApiPaths
 {
-    private static readonly PathString[] s_all = ["/v1", "/terraform", "/v1.0-alpha1"];
-
-    internal static bool Matches(PathString path)
-    {
-        foreach (PathString root in s_all)
-        {
-            if (path.StartsWithSegments(root, StringComparison.OrdinalIgnoreCase))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    internal static bool Matches(PathString path) => path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Middleware that gives an absolute request target the same path as an ordinary one. Kestrel decodes %2F only in the absolute form,

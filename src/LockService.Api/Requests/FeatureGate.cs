@@ -20,15 +20,11 @@ internal sealed class FeatureGate(RequestDelegate next, IOptions<FeatureOptions>
 }
 
 /// <summary>Endpoint metadata: the preview feature that a route belongs to.</summary>
-/// <param name="Feature">The feature.</param>
-/// <param name="Status">The status of the response while the feature is disabled.</param>
-internal sealed record RequiredFeature(PreviewFeatures Feature, int Status = StatusCodes.Status404NotFound)
+internal sealed record RequiredFeature(PreviewFeatures Feature)
 {
-    internal ProblemKind Kind => ProblemKind.FeatureDisabled with { Status = Status };
-
     internal ProblemResult ToProblem() =>
         new(
-            Kind,
+            ProblemKind.FeatureDisabled,
             $"The preview feature '{FeatureOptions.Format(Feature)}' is disabled on this instance by the setting {FeatureOptions.Key}."
         );
 }

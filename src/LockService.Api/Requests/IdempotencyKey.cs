@@ -51,11 +51,10 @@ internal static class IdempotencyKey
     /// <summary>Builds the request's identity after <see cref="Check"/> has accepted the headers; null if the request has no key.</summary>
     /// <param name="context">The request.</param>
     /// <param name="body">The running digest of the body. The query and the preconditions are added to it to form the fingerprint.</param>
-    /// <param name="otherwise">The key to use if the header is absent, for protocols that identify a retry in another way.</param>
-    internal static KeyedRequest? Read(HttpContext context, IncrementalHash body, string? otherwise = null)
+    internal static KeyedRequest? Read(HttpContext context, IncrementalHash body)
     {
         HttpRequest request = context.Request;
-        if ((Parse(request.Headers[Header]) ?? otherwise) is not { } key)
+        if (Parse(request.Headers[Header]) is not { } key)
         {
             return null;
         }

@@ -20,13 +20,10 @@ internal sealed class FeatureOptions : IValidatableObject
         ["once"] = PreviewFeatures.Once,
         ["fences"] = PreviewFeatures.Fences,
         ["transactions"] = PreviewFeatures.Transactions,
-        ["mcp"] = PreviewFeatures.Mcp,
-        ["terraform"] = PreviewFeatures.Terraform,
-        ["dapr"] = PreviewFeatures.Dapr,
         ["bridges"] = PreviewFeatures.Bridges,
     };
 
-    /// <summary>Comma-separated preview features to switch off, such as <c>mcp,rate-limits</c>, or <c>all</c>. Default: none.</summary>
+    /// <summary>Comma-separated preview features to switch off, such as <c>groups,rate-limits</c>, or <c>all</c>. Default: none.</summary>
     public string? DisabledFeatures { get; set; }
 
     internal PreviewFeatures Disabled =>

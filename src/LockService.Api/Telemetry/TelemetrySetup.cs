@@ -28,14 +28,13 @@ internal static class TelemetrySetup
     ];
 
     /// <summary>The names of the meters and activity sources of the service and of its retry pipelines.</summary>
-    private static readonly string[] s_sources = [TunnelTelemetry.SourceName, "LockService.Recipes", "LockService.ZooKeeper", "Polly"];
+    private static readonly string[] s_sources = ["LockService.Recipes", "LockService.ZooKeeper", "Polly"];
 
     /// <summary>In seconds. The default buckets start at 5 ms, and most requests are faster than that.</summary>
     private static readonly double[] s_durationBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10];
 
     internal static void AddTelemetry(this WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton<TunnelTelemetry>();
         if (IsDisabled(builder.Configuration))
         {
             return;
@@ -54,7 +53,7 @@ internal static class TelemetrySetup
                     .AddAspNetCoreInstrumentation()
                     .AddRuntimeInstrumentation()
                     .AddMeter(s_sources)
-                    .AddView(TunnelTelemetry.RequestDuration, new ExplicitBucketHistogramConfiguration { Boundaries = s_durationBuckets })
+                    .AddView("http.server.request.duration", new ExplicitBucketHistogramConfiguration { Boundaries = s_durationBuckets })
                     // These are recorded for every buffer and every request. They add nothing to the runtime and request metrics.
                     .AddView("aspnetcore.memory_pool.*", MetricStreamConfiguration.Drop)
                     .AddView("aspnetcore.routing.match_attempts", MetricStreamConfiguration.Drop)
@@ -83,8 +82,8 @@ internal static class TelemetrySetup
         }
     }
 
-    /// <summary>Adds the attributes that are known only after routing and authentication. Also used for tunnelled requests.</summary>
-    internal static void CompleteSpan(Activity span, HttpContext context)
+    /// <summary>Adds the attributes that are known only after routing and authentication.</summary>
+    private static void CompleteSpan(Activity span, HttpContext context)
     {
         span.SetTag("client.address", CallerAddress.Of(context));
 
@@ -97,7 +96,7 @@ internal static class TelemetrySetup
     }
 
     /// <summary>The problem code of a 5xx response; null for any other response.</summary>
-    internal static string? ErrorTypeOf(HttpContext context) =>
+    private static string? ErrorTypeOf(HttpContext context) =>
         context.Response.StatusCode >= StatusCodes.Status500InternalServerError ? context.Features.Get<ProblemKind>()?.Code : null;
 
     /// <summary>

@@ -1,13 +1,11 @@
 using System.Text.Json.Serialization.Metadata;
 using LockService.Contracts.Preview.Barriers;
 using LockService.Contracts.Preview.Configuration;
-using LockService.Contracts.Preview.Dapr;
 using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.Once;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Preview.Schedules;
-using LockService.Contracts.Preview.Terraform;
 using LockService.Contracts.Preview.Transactions;
 
 namespace LockService.Contracts.Preview;
@@ -24,8 +22,6 @@ internal static class PreviewJson
             OnceJson.Default,
             ConfigJson.Default,
             ScheduleJson.Default,
-            TransactionJson.Default,
-            TerraformJson.Default,
-            DaprJson.Default
+            TransactionJson.Default
         );
 }

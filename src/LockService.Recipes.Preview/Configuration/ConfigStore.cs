@@ -2,7 +2,6 @@ using LockService.Recipes.Counters;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Quotas;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 
@@ -14,7 +13,6 @@ internal sealed class ConfigStore(
     ConfigBodies bodies,
     BodyPieces pieces,
     StoreReader store,
-    StoreQuotas quotas,
     TimeProvider clock
 )
 {
@@ -37,19 +35,6 @@ internal sealed class ConfigStore(
     {
         ResourceName.ThrowIfInvalid(key);
         return new ConfigParticipant(Documents.Enlist(key), bodies, store, clock);
-    }
-
-    /// <summary>Throws unless the quotas have capacity for another version of the same size as the key's newest version.</summary>
-    /// <exception cref="QuotaExceededException">The store or the caller's share is full.</exception>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    /// <exception cref="WrongKindException">The znode contains data that this version cannot read.</exception>
-    internal async Task RequireCapacityAsync(string key, CancellationToken cancellationToken)
-    {
-        DocumentNode<ConfigKey?> current = await Documents.GetAsync(key, cancellationToken);
-        await quotas.CheckDataCapacityAsync(
-            current.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0,
-            cancellationToken
-        );
     }
 
     /// <summary>Reads the body of a version; null if concurrent writes have deleted it.</summary>

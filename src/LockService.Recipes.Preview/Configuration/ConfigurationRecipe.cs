@@ -135,9 +135,6 @@ internal sealed class ConfigurationRecipe(
         }
     }
 
-    /// <inheritdoc cref="ConfigStore.RequireCapacityAsync"/>
-    public Task RequireCapacityAsync(string key, CancellationToken cancellationToken) => keys.RequireCapacityAsync(key, cancellationToken);
-
     /// <summary>Removes a key and its history if a condition holds.</summary>
     /// <inheritdoc cref="CounterRecipe.RemoveAsync"/>
     public Task<RemoveResult> RemoveAsync(string key, StateCondition condition, KeyedRequest? request)

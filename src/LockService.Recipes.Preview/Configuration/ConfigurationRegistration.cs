@@ -20,7 +20,7 @@ internal static class ConfigurationRegistration
         services.AddSweep<ConfigurationRecipe>(
             "the configuration",
             configuration => configuration.SweepAsync,
-            PreviewFeatures.Configuration | PreviewFeatures.Terraform
+            PreviewFeatures.Configuration
         );
     }
 }

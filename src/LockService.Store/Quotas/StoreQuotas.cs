@@ -89,17 +89,6 @@ internal sealed class StoreQuotas
     /// <inheritdoc cref="UsageSamples.SweepAsync"/>
     internal Task SweepAsync(CancellationToken cancellationToken) => _samples.SweepAsync(cancellationToken);
 
-    /// <summary>Checks that the current account could store <paramref name="bytes"/> of new data now. Reserves nothing.</summary>
-    /// <inheritdoc cref="AdmitAsync" path="/exception"/>
-    internal async Task CheckDataCapacityAsync(int bytes, CancellationToken cancellationToken)
-    {
-        if (_instances.IsKnown)
-        {
-            using var reservation = new Reservation();
-            await ReserveDataAsync(reservation, StoreAccount.CurrentId, StoreLimits.ZnodeBytes + bytes, QuotaClass.Data, cancellationToken);
-        }
-    }
-
     /// <summary>
     /// Checks that the current account may create an idempotency record. This runs before the request is executed, because it may be too
     /// late when the record is written: the record of a request that waits for a lock is created by the write that releases the lock, and a

@@ -10,50 +10,7 @@ namespace LockService.Api.Tests.Access;
 [Collection(SharedKeyedService.Name)]
 public sealed class LeaseOwnershipTests(KeyedService service)
 {
-    private static readonly HttpMethod s_lock = new("LOCK");
-    private static readonly HttpMethod s_unlock = new("UNLOCK");
-
     private readonly string _name = Guid.NewGuid().ToString("n");
-
-    [Fact]
-    public async Task Terraform_lock_ID_from_an_error_does_not_let_another_principal_write_or_unlock()
-    {
-        string path = $"/terraform/{_name}";
-        (Caller ann, Caller bob, Caller admin) = await CallersAsync($"use locks/terraform:{_name}", $"use config/terraform:{_name}");
-        (await ann.SendAsync(s_lock, path, """{"ID":"a","Who":"ann@pc"}""")).Expect(200);
-        string id = (await bob.SendAsync(s_lock, path, """{"ID":"b","Who":"bob@pc"}""")).ExpectProblem(423, "state-locked").Text("ID");
-
-        Answer write = await bob.PostAsync($"{path}?ID={id}", "{}");
-        Answer unlock = await bob.SendAsync(s_unlock, path, $$"""{"ID":"{{id}}"}""");
-
-        Assert.All([write, unlock], refused =>
-            Assert.Equal($"admin locks/terraform:{_name}", refused.ExpectProblem(403, "forbidden").Text("missing"))
-        );
-        Assert.Equal("ann", (await ann.PostAsync($"{path}?ID=a", "{}")).Expect(200).Text("modifiedBy"));
-        Assert.Equal(
-            "lock a of ann@pc",
-            (await ann.GetAsync($"/v1/config/terraform:{_name}/history")).Expect(200).Json["items"]![0]!["comment"]!.ToString()
-        );
-        Assert.Equal("admin", (await admin.PostAsync($"{path}?ID=a", "[]")).Expect(200).Text("modifiedBy"));
-        (await admin.SendAsync(s_unlock, path, """{"ID":"a"}""")).Expect(200);
-        (await bob.SendAsync(s_lock, path, """{"ID":"b"}""")).Expect(200);
-    }
-
-    [Fact]
-    public async Task Dapr_owner_unlocks_only_for_the_same_principal()
-    {
-        (Caller ann, Caller bob, Caller admin) = await CallersAsync($"use locks/store:{_name}");
-        string locked = $$"""{"resourceId":"{{_name}}","lockOwner":"worker","expiryInSeconds":600}""";
-        string unlocked = $$"""{"resourceId":"{{_name}}","lockOwner":"worker"}""";
-        (await ann.PostAsync("/v1.0-alpha1/lock/store", locked)).Expect(200);
-
-        Assert.Equal("""{"status":2}""", (await bob.PostAsync("/v1.0-alpha1/unlock/store", unlocked)).Expect(200).Body);
-        Assert.True((bool)(await bob.GetAsync($"/v1/locks/store:{_name}")).Expect(200).Json["held"]!);
-
-        Assert.Equal("""{"status":0}""", (await ann.PostAsync("/v1.0-alpha1/unlock/store", unlocked)).Expect(200).Body);
-        (await ann.PostAsync("/v1.0-alpha1/lock/store", locked)).Expect(200);
-        Assert.Equal("""{"status":0}""", (await admin.PostAsync("/v1.0-alpha1/unlock/store", unlocked)).Expect(200).Body);
-    }
 
     [Fact]
     public async Task Group_member_can_be_replaced_only_by_the_same_principal()

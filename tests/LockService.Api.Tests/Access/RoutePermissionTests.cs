@@ -54,7 +54,6 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
             while (
                 call.Route
                     is "/v1/transactions"
-                        or "/terraform/{name}"
                         or "/v1/schedules/{name}"
                         or "/v1/schedules/{name}/pause"
                         or "/v1/schedules/{name}/resume"

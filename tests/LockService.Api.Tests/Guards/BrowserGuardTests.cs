@@ -60,17 +60,6 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Cross_origin_request_cannot_use_MCP()
-    {
-        (string, string) foreign = ("Origin", "https://evil.example");
-
-        (await fixture.Caller.PostAsync("/mcp", """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""", foreign)).ExpectProblem(
-            403,
-            "forbidden-origin"
-        );
-    }
-
-    [Fact]
     public async Task Same_origin_requests_and_direct_navigation_are_accepted()
     {
         (await IncrementAsync(("Origin", Own))).Expect(200);

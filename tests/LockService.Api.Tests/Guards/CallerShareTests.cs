@@ -151,7 +151,6 @@ public sealed class CallerShareTests
         await using InProcessService service = await InProcessService.StartAsync("RequestsPerSecond=1", $"KeyFile={principals}");
         (string Method, string Path)[] limited =
         [
-            ("POST", "/mcp"),
             ("GET", "/metrics"),
             ("GET", "/openapi.json"),
             ("GET", "/swagger/swagger-ui-bundle.js"),

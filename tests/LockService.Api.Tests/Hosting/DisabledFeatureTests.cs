@@ -1,11 +1,9 @@
 using System.Text.RegularExpressions;
 using LockService.Api.Hosting;
 using LockService.Api.Settings;
-using LockService.Api.Tests.Preview.Mcp;
 using LockService.Store;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using ModelContextProtocol.Protocol;
 using Xunit;
 using static LockService.Api.Tests.Hosting.TestSettings;
 
@@ -26,12 +24,7 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
 
         foreach (string feature in FeatureOptions.Format(PreviewFeatures.All & ~PreviewFeatures.Bridges).Split(','))
         {
-            string prefix = feature switch
-            {
-                "dapr" => "/v1.0-alpha1",
-                "mcp" or "terraform" => $"/{feature}",
-                _ => $"/v1/{feature}",
-            };
+            string prefix = $"/v1/{feature}";
             RouteEndpoint[] own = Array.FindAll(routes, route => route.RoutePattern.RawText!.StartsWith(prefix, StringComparison.Ordinal));
             Assert.NotEmpty(own);
             foreach (RouteEndpoint route in own)
@@ -39,7 +32,7 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
                 var method = new HttpMethod(route.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]);
                 Answer answer = await service.Caller.SendAsync(method, Regex.Replace(route.RoutePattern.RawText!, "{.*?}", "1"), null);
 
-                answer.ExpectProblem(feature == "terraform" ? 410 : 404, Code);
+                answer.ExpectProblem(404, Code);
                 Assert.Matches($"'{feature}'.*LockService:DisabledFeatures", answer.Text("detail"));
             }
         }
@@ -83,24 +76,9 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
         Assert.Equal(1, (await service.Caller.GetAsync($"/v1/counters/{_name}")).Number("value"));
     }
 
-    [Fact]
-    public async Task Without_config_MCP_has_no_notes_and_Terraform_still_works()
-    {
-        await using InProcessService service = await StartAsync("config");
-        await using Agent agent = await Agent.ConnectAsync(service);
-
-        IList<Tool> tools = (await agent.Client.ListToolsAsync(new ListToolsRequestParams())).Tools;
-
-        Assert.Contains(tools, tool => tool.Name == "increment_counter");
-        Assert.DoesNotContain(tools, tool => tool.Name.Contains("note", StringComparison.Ordinal));
-        await agent.RefusedAsync("list_notes", "{}", Code);
-        await service.Caller.PostAsync($"/terraform/{_name}", """{"version":4,"serial":7,"lineage":"l"}""");
-        Assert.Equal(7, (await service.Caller.GetAsync($"/terraform/{_name}")).Expect(200).Number("serial"));
-    }
-
     [Theory]
     [InlineData("", PreviewFeatures.None)]
-    [InlineData("MCP, rate-limits", PreviewFeatures.Mcp | PreviewFeatures.RateLimits)]
+    [InlineData("Groups, rate-limits", PreviewFeatures.Groups | PreviewFeatures.RateLimits)]
     [InlineData("all", PreviewFeatures.All)]
     public void Setting_disables_only_the_listed_features(string list, PreviewFeatures disabled) =>
         Assert.Equal(PreviewFeatures.All & ~disabled, Load(Arguments($"DisabledFeatures={list}")).GetCoordinationOptions().Features);

@@ -1,4 +1,3 @@
-using LockService.Api.Tests.Preview.Terraform;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
@@ -42,24 +41,5 @@ public sealed class QuotaTests() : InProcessClusterTests(1, "--LockService:ZooKe
         answer.ExpectProblem(429, "quota-exceeded");
         Assert.Equal("LockService:EmbeddedMaxMegabytes", answer.Text("setting"));
         Assert.Contains("raise LockService:EmbeddedMaxMegabytes", answer.Text("detail"), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Terraform_lock_is_rejected_when_its_state_would_not_fit()
-    {
-        var lockMethod = new HttpMethod("LOCK");
-        (await Caller.PostAsync("/terraform/mine", "{}")).Expect(200);
-        (await Caller.SendAsync(lockMethod, "/terraform/mine", StateLocks.Describe("a"))).Expect(200);
-        (await Caller.PostAsync("/terraform/other", $"\"{new string('x', 50_000)}\"")).Expect(200);
-        while (
-            (await Caller.PostAsync("/v1/queues/states/enqueue", $$"""{"body":"{{new string('x', 20_000)}}"}""")).Status
-            == System.Net.HttpStatusCode.Created
-        ) { }
-
-        (await Caller.SendAsync(lockMethod, "/terraform/other", StateLocks.Describe("b"))).ExpectProblem(429, "quota-exceeded");
-
-        Assert.False((bool)(await Caller.GetAsync("/v1/locks/terraform:other")).Json["held"]!);
-        (await Caller.SendAsync(lockMethod, "/terraform/mine", StateLocks.Describe("a"))).Expect(200);
-        (await Caller.SendAsync(HttpMethod.Delete, "/v1/queues/states", null)).Expect(204);
     }
 }

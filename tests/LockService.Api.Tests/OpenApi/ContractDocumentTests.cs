@@ -254,8 +254,8 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             where !own["required"]!.AsArray().GetValues<string>().Contains(property.Key)
             select property.Key;
 
-        // A full disk has no figures, and a Terraform state in its lock delay has no holder.
-        Assert.Equal(["used", "limit", "setting", "ID", "Who", "Operation", "Created"], optional);
+        // A full disk has no figures.
+        Assert.Equal(["used", "limit", "setting"], optional);
     }
 
     [Fact]

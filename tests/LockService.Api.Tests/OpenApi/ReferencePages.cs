@@ -32,7 +32,6 @@ internal sealed partial class ReferencePages(JsonObject document)
         ["elections"] = "guides/leader-election",
         ["leases"] = "concepts/leases",
         ["idempotency"] = "guides/errors-and-retries",
-        ["dapr"] = "guides/migrating",
         ["service"] = "operations/runbook",
     };
 

@@ -7,18 +7,10 @@ namespace LockService.Api.Tests.Requests;
 public sealed class EncodingTests(ServiceFixture fixture)
 {
     [Theory]
-    [InlineData("POST", "/v1/counters/encoding/increment", """{"by":1}""")]
-    [InlineData("POST", "/v1/counters/encoding/increment", "")]
-    [InlineData("LOCK", "/terraform/encoding", """{"ID":"a"}""")]
-    [InlineData("POST", "/mcp", """{"jsonrpc":"2.0","id":1,"method":"ping"}""")]
-    public async Task Byte_order_mark_before_JSON_is_ignored(string method, string path, string json)
-    {
-        (string, string) accept = ("Accept", "application/json, text/event-stream");
-
-        Answer answer = await fixture.Caller.SendAsync(HttpMethod.Parse(method), path, $"\uFEFF{json}", accept);
-
-        answer.Expect(200);
-    }
+    [InlineData("""{"by":1}""")]
+    [InlineData("")]
+    public async Task Byte_order_mark_before_JSON_is_ignored(string json) =>
+        (await fixture.Caller.PostAsync("/v1/counters/encoding/increment", $"\uFEFF{json}")).Expect(200);
 
     [Fact]
     public async Task Integers_may_have_a_zero_fraction_in_bodies_and_queries()
@@ -30,7 +22,6 @@ public sealed class EncodingTests(ServiceFixture fixture)
     [Theory]
     [InlineData("/v1/counters/encoding/increment")]
     [InlineData("/v1/queues/encoding/pause")]
-    [InlineData("/mcp")]
     public async Task Content_Encoding_is_rejected_by_name(string path)
     {
         using var body = new StringContent("compressed", Encoding.UTF8, "application/json");

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using LockService.Api.Tests.Preview.Mcp;
 using LockService.Testing;
 using Xunit;
 
@@ -145,23 +144,6 @@ public class NameTests(ServiceFixture fixture)
 
         Assert.StartsWith($"\"{Uri.EscapeDataString(name)}0\";r=1;", taken.Expect(200).Headers["RateLimit"], StringComparison.Ordinal);
         Assert.InRange(taken.Headers["RateLimit"].Length + taken.Headers["RateLimit-Policy"].Length, 1, 3_000);
-    }
-
-    [Fact]
-    public async Task Terraform_and_Dapr_map_the_name_to_a_lock()
-    {
-        string dapr = new JsonObject
-        {
-            ["resourceId"] = _name,
-            ["lockOwner"] = "ann",
-            ["expiryInSeconds"] = 600,
-        }.ToJsonString();
-
-        (await new Caller(fixture.Service.Http).SendAsync(new HttpMethod("LOCK"), $"/terraform/{Escaped}", """{"ID":"1"}""")).Expect(200);
-        (await fixture.Caller.PostAsync("/v1.0-alpha1/lock/my%20store%25", dapr)).Expect(200);
-
-        Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/terraform:{Escaped}")).Expect(200).Json["held"]!);
-        Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/my%20store%25:{Escaped}")).Expect(200).Json["held"]!);
     }
 
     [Fact]
@@ -325,24 +307,6 @@ public class NameTests(ServiceFixture fixture)
         }
 
         string Short(string name) => name[(top.Length + 1)..];
-    }
-
-    [Fact]
-    public async Task MCP_tools_accept_special_names()
-    {
-        await using Agent agent = await Agent.ConnectAsync(fixture.Service);
-        JsonObject lease = await agent.CallAsync(
-            "acquire_lock",
-            new JsonObject
-            {
-                ["name"] = _name,
-                ["owner"] = "ann",
-                ["purpose"] = "names",
-            }.ToJsonString()
-        );
-
-        Assert.Equal(_name, (string)lease["name"]!);
-        Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Expect(200).Json["held"]!);
     }
 
     private async Task<JsonObject[]> ListAsync(string kind, string prefix) =>

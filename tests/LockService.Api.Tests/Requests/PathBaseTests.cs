@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using LockService.Api.Tests.Preview.Mcp;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
@@ -102,41 +101,6 @@ public sealed class PathBaseTests(PathBaseTests.PrefixedService fixture) : IClas
         JsonObject document = (await Caller.GetAsync($"{Prefix}/openapi.json")).Expect(200).Json;
 
         Assert.Equal(Prefix, (string?)Assert.Single(document["servers"]!.AsArray())!["url"]);
-    }
-
-    [Fact]
-    public async Task MCP_tools_reach_the_API()
-    {
-        await using Agent agent = await Agent.ConnectAsync(Service, path: $"{Prefix}/mcp");
-
-        JsonObject granted = await agent.CallAsync("acquire_lock", """{"name":"mcp/a","owner":"one","purpose":"test"}""");
-        JsonObject held = await agent.RefusedAsync(
-            "acquire_lock",
-            """{"name":"mcp/a","owner":"two","purpose":"test","waitMs":0}""",
-            "lock-held"
-        );
-
-        Assert.Equal("mcp/a", (string?)granted["name"]);
-        Assert.Equal($"{Prefix}/problems/lock-held", (string?)held["type"]);
-    }
-
-    [Fact]
-    public async Task Terraform_state_is_stored_under_its_decoded_name()
-    {
-        (await Caller.PostAsync($"{Prefix}/terraform/team%2Fshop", """{"serial":1}""")).Expect(200);
-
-        Assert.Equal("""{"serial":1}""", (await Caller.GetAsync($"{Prefix}/v1/config/terraform:team%2Fshop")).Expect(200).Body);
-    }
-
-    [Fact]
-    public async Task Dapr_lock_is_granted()
-    {
-        Answer response = await Caller.PostAsync(
-            $"{Prefix}/v1.0-alpha1/lock/store",
-            """{"resourceId":"dapr","lockOwner":"one","expiryInSeconds":600}"""
-        );
-
-        Assert.Equal("""{"success":true}""", response.Expect(200).Body);
     }
 
     public sealed class PrefixedService : IAsyncLifetime

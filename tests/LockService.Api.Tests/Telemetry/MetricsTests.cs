@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using LockService.Api.Tests.Preview.Mcp;
 using LockService.Testing;
 using Xunit;
 
@@ -42,16 +41,12 @@ public sealed partial class MetricsTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task Request_duration_has_the_standard_labels_and_includes_tunnelled_requests()
+    public async Task Request_duration_has_the_standard_labels()
     {
-        await using Agent agent = await Agent.ConnectAsync(service.Instance);
-
         (await service.Caller.PostAsync("/v1/counters/measured/increment")).Expect(200);
-        await agent.CallAsync("increment_counter", """{"name":"measured"}""");
 
         string[] common = ["http_route=\"/v1/counters/{name}/increment\"", "http_response_status_code=\"200\"", "url_scheme=\"http\""];
         await WaitForRequestSeriesAsync(service.Caller, [.. common, "network_protocol_version=\"1.1\""]);
-        await WaitForRequestSeriesAsync(service.Caller, [.. common, "network_protocol_name=\"mcp\""]);
     }
 
     [Fact]
@@ -60,13 +55,10 @@ public sealed partial class MetricsTests(MeasuredService service)
     {
         await using ServiceProcess offline = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
         var caller = new Caller(offline.Http);
-        await using Agent agent = await Agent.ConnectAsync(offline);
 
         (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
-        await agent.RefusedAsync("list_locks", "{}", "store-unavailable");
 
         await WaitForRequestSeriesAsync(caller, "error_type=\"store-unavailable\"", "http_route=\"/readyz\"");
-        await WaitForRequestSeriesAsync(caller, "error_type=\"store-unavailable\"", "network_protocol_name=\"mcp\"");
     }
 
     [Fact]

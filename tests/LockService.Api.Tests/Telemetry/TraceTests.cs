@@ -93,33 +93,6 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
-    public async Task Tool_request_is_part_of_the_trace_of_its_MCP_call()
-    {
-        string trace = ActivityTraceId.CreateRandom().ToHexString();
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(service.Address, "/mcp"))
-        {
-            Content = new StringContent(
-                """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"increment_counter","arguments":{"name":"traced"}}}""",
-                null,
-                "application/json"
-            ),
-        };
-        request.Headers.Add("Accept", "application/json, text/event-stream");
-        request.Headers.Add("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01");
-        using var client = new HttpClient();
-
-        Assert.Contains("\"value\":", await (await client.SendAsync(request)).Content.ReadAsStringAsync(), StringComparison.Ordinal);
-
-        await Eventually.TrueAsync("the trace has arrived", () =>
-            service.Receiver.Spans.Any(call =>
-                call.Trace == trace
-                && call.Name == "POST /mcp"
-                && service.Receiver.Spans.Any(span => span.Parent == call.Id && span.Name == "POST /v1/counters/{name}/increment")
-            )
-        );
-    }
-
-    [Fact]
     public async Task No_lease_id_or_key_is_exported()
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();

@@ -61,25 +61,6 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public async Task Put_can_replace_the_newest_version_if_it_has_the_same_comment()
-    {
-        ConfigurationRecipe config = _instances.Start().Configuration;
-        foreach (string comment in new[] { "a", "b", "b", "a" })
-        {
-            var value = new NewConfig(Encoding.UTF8.GetBytes(comment), "text/plain", "me", comment) { ReplacesSameComment = true };
-            await config.PutAsync("k", value, StateCondition.None, null);
-        }
-
-        await PutAsync(config, "k", "beside");
-
-        Assert.Equal(
-            [(5, null), (4, "a"), (3, "b"), (1, "a")],
-            (await config.ListVersionsAsync("k", default))!.Select(version => ((int)version.Version, version.Comment))
-        );
-        Assert.Equal(4, await BodiesAsync());
-    }
-
-    [Fact]
     public async Task Body_exists_exactly_as_long_as_a_version_refers_to_it()
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
@@ -105,16 +86,14 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
                     [
                         .. Enumerable
                             .Range(0, 2)
-                            .Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null, replaces: false))),
+                            .Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null))),
                     ];
                     await one.Transactions.RunAsync([], puts, [], null, default);
                     kept.InsertRange(0, [(next + 1, $"{i}.1", null), (next, $"{i}.0", null)]);
                     break;
                 default:
                     string comment = $"{random.Next(2)}";
-                    bool replaces = kept.Count > 0 && kept[0].Comment == comment;
-                    await one.Configuration.PutAsync("k", Value($"{i}", comment, replaces: true), StateCondition.None, null);
-                    kept.RemoveRange(0, replaces ? 1 : 0);
+                    await one.Configuration.PutAsync("k", Value($"{i}", comment), StateCondition.None, null);
                     kept.Insert(0, (next, $"{i}", comment));
                     break;
             }
@@ -134,8 +113,8 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
             Assert.Equal(text, await TextAsync(fresh, "k", version));
         }
 
-        static NewConfig Value(string text, string? comment, bool replaces) =>
-            new(Encoding.UTF8.GetBytes(text), "text/plain", "me", comment) { ReplacesSameComment = replaces };
+        static NewConfig Value(string text, string? comment) =>
+            new(Encoding.UTF8.GetBytes(text), "text/plain", "me", comment);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal static class BarrierEndpoints
         RouteGroupBuilder barriers = routes
             .MapGroup("/v1/barriers")
             .WithPreviewTag(
-                new(PreviewFeatures.Barriers),
+                PreviewFeatures.Barriers,
                 "Barriers",
                 "Barriers at which a fixed number of participants wait for each other."
             )

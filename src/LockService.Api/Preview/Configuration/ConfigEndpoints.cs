@@ -24,7 +24,7 @@ internal static class ConfigEndpoints
         RouteGroupBuilder config = routes
             .MapGroup("/v1/config")
             .WithPreviewTag(
-                new(PreviewFeatures.Configuration),
+                PreviewFeatures.Configuration,
                 "Configuration",
                 "A versioned key-value store with compare-and-set and watches."
             )
@@ -44,8 +44,7 @@ internal static class ConfigEndpoints
             .MapMethods("/{name}", Methods.GetAndHead, GetAsync)
             .WithName("getConfig")
             .AllowStaleReads()
-            .WithWaiting()
-            .WithProblems(ProblemKind.TooLarge);
+            .WithWaiting();
         config.MapMethods("/{name}/history", Methods.GetAndHead, ListVersionsAsync).WithName("getConfigHistory").AllowStaleReads();
         config
             .MapPost("/{name}/rollback", RollBackAsync)

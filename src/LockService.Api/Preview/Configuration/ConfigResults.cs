@@ -2,7 +2,6 @@ using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
 using LockService.Recipes.Preview.Configuration.Storage;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Preview.Configuration;
@@ -19,20 +18,8 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
     /// </summary>
     private const int PartBytes = 32 * 1024;
 
-    private static readonly ProblemResult s_tooLarge = new(
-        ProblemKind.TooLarge,
-        "The value is larger than 512 KiB and cannot be returned over MCP. Use a plain HTTP request."
-    );
-
     public async Task ExecuteAsync(HttpContext httpContext)
     {
-        // An MCP response is buffered as one message, so large values are rejected there. Only requests that come directly from
-        // Kestrel have IHttpMaxRequestBodySizeFeature.
-        if (value.Pieces is not null && httpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is null)
-        {
-            throw new ProblemException(s_tooLarge);
-        }
-
         HttpResponse response = httpContext.Response;
         response.ContentType = value.State.ContentType;
         response.ContentLength = value.State.Size;

@@ -19,7 +19,7 @@ internal static class FenceEndpoints
         RouteGroupBuilder fences = routes
             .MapGroup("/v1/fences")
             .WithPreviewTag(
-                new(PreviewFeatures.Fences),
+                PreviewFeatures.Fences,
                 "Fences",
                 "Fencing token checks for resources that cannot store the highest token themselves."
             )

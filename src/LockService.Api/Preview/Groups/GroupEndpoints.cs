@@ -21,7 +21,7 @@ internal static class GroupEndpoints
     {
         RouteGroupBuilder groups = routes
             .MapGroup("/v1/groups")
-            .WithPreviewTag(new(PreviewFeatures.Groups), "Groups", "Group membership and partition assignment.")
+            .WithPreviewTag(PreviewFeatures.Groups, "Groups", "Group membership and partition assignment.")
             .WithMetadata(GroupExamples.All)
             .WithStoreProblems()
             .WithPermission("groups");

@@ -24,7 +24,7 @@ internal static class OnceEndpoints
         RouteGroupBuilder once = routes
             .MapGroup("/v1/once")
             .WithPreviewTag(
-                new(PreviewFeatures.Once),
+                PreviewFeatures.Once,
                 "Once",
                 "Single-flight values that prevent cache stampedes: one client computes a value while the others wait for it."
             )

@@ -20,7 +20,7 @@ internal static class RateLimitEndpoints
         RouteGroupBuilder limits = routes
             .MapGroup("/v1/rate-limits")
             .WithPreviewTag(
-                new(PreviewFeatures.RateLimits),
+                PreviewFeatures.RateLimits,
                 "Rate limits",
                 "Sliding windows, token buckets and calendar quotas across all instances."
             )

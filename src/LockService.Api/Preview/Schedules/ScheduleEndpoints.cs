@@ -18,7 +18,7 @@ internal static class ScheduleEndpoints
     {
         RouteGroupBuilder schedules = routes
             .MapGroup("/v1/schedules")
-            .WithPreviewTag(new(PreviewFeatures.Schedules), "Schedules", "Enqueue a message on a cron schedule or at an interval.")
+            .WithPreviewTag(PreviewFeatures.Schedules, "Schedules", "Enqueue a message on a cron schedule or at an interval.")
             .WithMetadata(ScheduleExamples.All)
             .WithStoreProblems()
             .WithPermission("schedules");

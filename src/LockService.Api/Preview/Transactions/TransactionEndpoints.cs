@@ -22,7 +22,7 @@ internal static class TransactionEndpoints
     {
         RouteGroupBuilder transactions = routes
             .MapGroup("/v1/transactions")
-            .WithPreviewTag(new(PreviewFeatures.Transactions), "Transactions", "Atomic, conditional changes across several resources.")
+            .WithPreviewTag(PreviewFeatures.Transactions, "Transactions", "Atomic, conditional changes across several resources.")
             .WithMetadata(TransactionExamples.All)
             .WithStoreProblems()
             .WithPermission(kind: null);

@@ -42,13 +42,12 @@ internal sealed class ConfigKey
     /// <summary>The last versions, newest first.</summary>
     internal IReadOnlyList<StoredVersion> Versions => _versions.Value;
 
-    /// <summary>Returns the history with a new version added; see <see cref="NewConfig.ReplacesSameComment"/>.</summary>
-    internal static ConfigKey With(ConfigKey? before, StoredVersion newest, bool replacesSameComment)
+    /// <summary>Returns the history with a new version added.</summary>
+    internal static ConfigKey With(ConfigKey? before, StoredVersion newest)
     {
-        int replaced = replacesSameComment && before?.Newest.Comment == newest.Comment ? 1 : 0;
-        IReadOnlyList<StoredVersion> versions = [newest, .. (before?.Versions ?? []).Skip(replaced).Take(MaxVersions - 1)];
+        IReadOnlyList<StoredVersion> versions = [newest, .. (before?.Versions ?? []).Take(MaxVersions - 1)];
         ReadOnlySpan<byte> all = before is null ? default : before.Lines.Span;
-        ReadOnlySpan<byte> older = all[EndOfLine(all, replaced)..EndOfLine(all, replaced + versions.Count - 1)];
+        ReadOnlySpan<byte> older = all[..EndOfLine(all, versions.Count - 1)];
         byte[] lines = [.. StoredJson.Serialize(newest, StoredVersionJson.Default.StoredVersion), (byte)'\n', .. older];
         return new(lines, newest, () => versions);
     }

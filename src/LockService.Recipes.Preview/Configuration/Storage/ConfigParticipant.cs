@@ -82,15 +82,15 @@ internal sealed class ConfigParticipant(
         {
             PiecesBytes = value.Pieces?.Bytes,
         };
-        return Add(version, boundTo, value.ReplacesSameComment);
+        return Add(version, boundTo);
     }
 
     /// <summary>Adds a version whose body already exists.</summary>
-    internal StoredVersion Add(StoredVersion version, string? boundTo, bool replacesSameComment = false)
+    internal StoredVersion Add(StoredVersion version, string? boundTo)
     {
         ConfigKey? current = key.Current.Content;
         StoredVersion newest = version with { Version = (current?.Newest.Version ?? 0) + 1, At = clock.GetUtcNow(), BoundTo = boundTo };
-        key.Apply(_ => new(true, ConfigKey.With(current, newest, replacesSameComment), newest));
+        key.Apply(_ => new(true, ConfigKey.With(current, newest), newest));
         return newest;
     }
 

@@ -17,12 +17,6 @@ public sealed record NewConfig(ReadOnlyMemory<byte> Body, string ContentType, st
     public string? LeaseId { get; init; }
 
     /// <summary>
-    /// Whether to overwrite the newest version if it has the same comment. Default false. This keeps a job's intermediate writes from
-    /// pushing other versions out of the history.
-    /// </summary>
-    public bool ReplacesSameComment { get; init; }
-
-    /// <summary>
     /// The body as <see cref="BodyPieces"/> has split it for storage; null if it fits in one znode. Every attempt writes new pieces.
     /// </summary>
     internal NewPieces? Pieces { get; set; }
