@@ -22,13 +22,13 @@ internal readonly record struct AnyBody(string Name, byte[] Bytes, string Conten
     : IEndpointParameterMetadataProvider
 {
     /// <summary>The size limit. A recipe that stores such a body must accept this much.</summary>
-    private const int MaxBytes = 32 * 1024 * 1024;
+    private const int MaxBytes = 512 * 1024;
 
     private static readonly TextAttribute s_typeFormat = new(200);
 
     private static readonly ProblemResult s_tooLarge = new(
         ProblemKind.TooLarge,
-        $"The request body is larger than {MaxBytes / 1024 / 1024} MiB."
+        $"The value is larger than {MaxBytes / 1024} KiB. Store it elsewhere, for example in object storage, and store a reference to it here."
     );
 
     public static async ValueTask<AnyBody> BindAsync(HttpContext context)

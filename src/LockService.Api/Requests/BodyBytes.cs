@@ -86,15 +86,9 @@ internal static class BodyBytes
                 // far.
                 long length = read.Buffer.Length;
                 reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-                if (length > LongBodies.LongBytes)
+                if (longBody is null && length > LongBodies.LongBytes)
                 {
-                    LongBodies others = request.HttpContext.RequestServices.GetRequiredService<LongBodies>();
-                    longBody ??= await others.BeginAsync(request.HttpContext);
-                    await (
-                        length > LongBodies.LargeBytes && !longBody.IsLarge
-                            ? others.GrowAsync(longBody, request.HttpContext)
-                            : Task.CompletedTask
-                    );
+                    longBody = await request.HttpContext.RequestServices.GetRequiredService<LongBodies>().BeginAsync(request.HttpContext);
                 }
             }
         }

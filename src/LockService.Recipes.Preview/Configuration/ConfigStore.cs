@@ -11,7 +11,6 @@ namespace LockService.Recipes.Preview.Configuration;
 internal sealed class ConfigStore(
     DocumentDirectories directories,
     ConfigBodies bodies,
-    BodyPieces pieces,
     StoreReader store,
     TimeProvider clock
 )
@@ -38,23 +37,14 @@ internal sealed class ConfigStore(
     }
 
     /// <summary>Reads the body of a version; null if concurrent writes have deleted it.</summary>
-    internal async Task<ConfigValue?> ReadValueAsync(ConfigState state, StoredVersion version, CancellationToken cancellationToken)
-    {
-        if (await bodies.ReadAsync(version, cancellationToken) is not { } body)
-        {
-            return null;
-        }
-
-        return version.PiecesBytes is null
-            ? new ConfigValue(state, body)
-            : new ConfigValue(state, null) { Pieces = pieces.ReadAsync(version, body, cancellationToken) };
-    }
+    internal async Task<ConfigValue?> ReadValueAsync(ConfigState state, StoredVersion version, CancellationToken cancellationToken) =>
+        await bodies.ReadAsync(version, cancellationToken) is { } body ? new ConfigValue(state, body) : null;
 
     /// <summary>Lists a consistent snapshot of keys, sorted by name.</summary>
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="CounterRecipe.MaxPage"/>.</param>
-    /// <param name="withBodies">Whether to include bodies of up to 512 KiB. The page then ends early at 4 MiB.</param>
+    /// <param name="withBodies">Whether to include the bodies. The page then ends early at 4 MiB.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal async Task<Page<ConfigValue>> ListAsync(
@@ -85,7 +75,7 @@ internal sealed class ConfigStore(
                         .. fitting.Zip(read, (item, body) =>
                             new ConfigValue(
                                 StateOf(item.Name, item.Document)!,
-                                item.Document.Content!.Newest.PiecesBytes is null ? body : null
+                                body
                             )
                         ),
                     ],
@@ -107,7 +97,7 @@ internal sealed class ConfigStore(
         long bytes = 0;
         foreach (StoredVersion version in versions)
         {
-            bytes += version.PiecesBytes is null ? version.Size : 0;
+            bytes += version.Size;
             if (count > 0 && bytes > MaxPageBytes)
             {
                 break;

@@ -25,7 +25,6 @@ namespace LockService.Recipes.Preview.Configuration;
 /// &lt;root&gt;/bodies/&lt;random&gt;   persistent; data = the immutable body of a version
 /// </code>
 /// <list type="number">
-/// <item>Write the pieces of a body that is too large for one znode (<see cref="BodyPieces"/>).</item>
 /// <item>In one transaction, update the key with a version check, create the new body, and delete the body that drops out of the
 /// history.</item>
 /// <item>To read, fetch the key and then its body. If concurrent writes have deleted the body in between, start again.</item>
@@ -37,18 +36,14 @@ namespace LockService.Recipes.Preview.Configuration;
 internal sealed class ConfigurationRecipe(
     ConfigStore keys,
     ConfigWatches watches,
-    BodyPieces pieces,
     LeaseTerminator terminator,
     TransactionRunner transactions,
     IdempotentRequests idempotency,
     CoordinationOptions options
 )
 {
-    /// <summary>The maximum size of a body in bytes.</summary>
-    public const int MaxBodyBytes = 32 * 1024 * 1024;
-
-    /// <summary>The largest body, in bytes, that is stored in a single znode. Larger bodies are split into pieces.</summary>
-    public const int MaxWholeBytes = BodyPieces.MaxWholeBytes;
+    /// <summary>The maximum size of a body in bytes. A body is one znode, and ZooKeeper limits a request to 1 MiB.</summary>
+    public const int MaxBodyBytes = 512 * 1024;
 
     /// <summary>
     /// Sets a key if a condition holds. The write is applied at most once; after any exception other than
@@ -75,7 +70,7 @@ internal sealed class ConfigurationRecipe(
             ConfigParticipant part = keys.Enlist(key);
             return idempotency.RunAsync(
                 request,
-                (record, deadline) => pieces.RunAsync([value], deadline, until => CommitAsync(record, until)),
+                CommitAsync,
                 outcome => Replay(key, outcome)
             );
 
@@ -238,15 +233,8 @@ internal sealed class ConfigurationRecipe(
         CancellationToken cancellationToken
     ) => watches.ListenAsync(prefix, mayRead, lastEventId, cancellationToken);
 
-    /// <summary>
-    /// Deletes the empty znodes (tombstones) that deleted keys leave for a few minutes, and the pieces of large bodies that no version
-    /// refers to.
-    /// </summary>
-    internal async Task SweepAsync(CancellationToken cancellationToken)
-    {
-        await keys.Documents.SweepAsync(cancellationToken);
-        await pieces.SweepAsync(cancellationToken);
-    }
+    /// <summary>Deletes the empty znodes (tombstones) that deleted keys leave for a few minutes.</summary>
+    internal Task SweepAsync(CancellationToken cancellationToken) => keys.Documents.SweepAsync(cancellationToken);
 
     /// <summary>Whether the state differs from what the caller knows, so that the read need not wait.</summary>
     private static bool HasChanged(DocumentNode<ConfigKey?> current, IReadOnlyList<long>? known) =>

@@ -13,7 +13,6 @@ internal static class ConfigurationRegistration
     {
         services.AddRecipe<ConfigurationRecipe>();
         services.AddSingleton<ConfigBodies>();
-        services.AddSingleton<BodyPieces>();
         services.AddSingleton<ConfigStore>();
         services.AddSingleton<ConfigWatches>();
         services.AddSingleton<IBindingReader, BoundKeyReader>();

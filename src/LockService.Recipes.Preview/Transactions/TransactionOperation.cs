@@ -62,7 +62,7 @@ public abstract record TransactionOperation
     /// <summary>See <see cref="ConfigurationRecipe.PutAsync"/>.</summary>
     public sealed record PutConfig(string Key, NewConfig Value) : TransactionOperation
     {
-        internal override long Bytes => Value.Pieces?.Forms.Length ?? Value.Body.Length;
+        internal override long Bytes => Value.Body.Length;
     }
 
     /// <summary>See <see cref="ConfigurationRecipe.RemoveAsync"/>.</summary>

@@ -165,7 +165,7 @@ internal sealed class TransactionParts(string root)
             {
                 Config = ConfigStore.StateOf(name, content.Newest, key.Zxid ?? 0),
                 Body = config.NewestBody,
-                IsOutdated = config.NewestBody is null && content.Newest.PiecesBytes is null,
+                IsOutdated = config.NewestBody is null,
             }
             : new OperationResult();
     }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using LockService.Recipes.Counters;
-using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Queues;
 using LockService.Store;
 using LockService.Store.Commit;
@@ -29,7 +28,6 @@ internal sealed class TransactionRecipe(
     TransactionPlanner planner,
     TransactionRunner transactions,
     IdempotentRequests idempotency,
-    BodyPieces pieces,
     SharedClock sharedClock,
     CoordinationOptions options,
     TimeProvider clock
@@ -97,9 +95,7 @@ internal sealed class TransactionRecipe(
         return await idempotency.RunAsync<TransactionAnswer>(
             key,
             (record, deadline) =>
-                pieces.RunAsync(all.OfType<TransactionOperation.PutConfig>().Select(put => put.Value), deadline, until =>
-                    CommitAsync(conditions, then, otherwise, record, until)
-                ),
+                CommitAsync(conditions, then, otherwise, record, deadline),
             outcome =>
             {
                 StoredTransaction stored = JsonSerializer.Deserialize(outcome.Json.Span, StoredTransactionJson.Default.StoredTransaction)!;

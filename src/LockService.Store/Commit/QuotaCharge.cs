@@ -31,12 +31,6 @@ internal enum QuotaClass
     /// <summary>Renews, hands over or ends something that was admitted earlier. Never rejected.</summary>
     Exempt,
 
-    /// <summary>
-    /// A part of a large value that is written in several transactions, after the quotas have admitted the value as a whole. Never
-    /// rejected, and not counted against the data rate again.
-    /// </summary>
-    Prepaid,
-
     /// <summary>An idempotency record, which counts against the separate budget for records.</summary>
     IdempotencyRecord,
 }

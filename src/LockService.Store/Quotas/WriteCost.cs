@@ -97,11 +97,6 @@ internal sealed class WriteCost(string? account)
     private void Add(WriteOperation operation, bool isExempt, string root)
     {
         QuotaClass quotaClass = operation.Charge.Class;
-        if (quotaClass == QuotaClass.Prepaid)
-        {
-            return;
-        }
-
         RateBytes += Math.Max(0, operation.DataBytes - RateFreeBytes);
         if (isExempt || quotaClass == QuotaClass.Exempt)
         {

@@ -321,7 +321,7 @@ internal sealed class BaselineScript(Caller caller)
     private async Task ValuesAsync()
     {
         await NowAndRetryAsync("PUT /v1/config/colour?comment=first", "red");
-        await NowAsync("PUT /v1/config/colour", new string('x', 600_000));
+        await NowAsync("PUT /v1/config/colour", "blue");
         Later(200, "GET /v1/config/colour");
         Later(200, "GET /v1/config/colour/history");
         Later(200, "POST /v1/config/colour/rollback", new { version = 1 }, "modifiedAt");

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
@@ -69,53 +68,6 @@ public sealed class LongBodyTests
             TimeSpan.FromMinutes(3)
         );
         waiting.ForEach(client => client.Dispose());
-    }
-
-    /// <summary>Transfers 512 MB with a heap of 384 MiB, which also holds the store.</summary>
-    [Fact]
-    [Trait("Category", "Long")]
-    public async Task Many_concurrent_32_MiB_transfers_are_served_in_turn()
-    {
-        await using StandaloneService service = await StandaloneService.StartAsync(
-            ["DOTNET_GCHeapHardLimit=0x18000000"],
-            ["TrustedProxies=127.0.0.1", "DataMegabytesPerSecond=100", "EmbeddedMaxMegabytes=384"]
-        );
-        byte[] body = new byte[32 * 1024 * 1024];
-
-        HttpStatusCode[] put = await Task.WhenAll(
-            Enumerable
-                .Range(0, 16)
-                .Select(async i =>
-                {
-                    using var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/config/large{i}")
-                    {
-                        Content = new ByteArrayContent(body),
-                    };
-                    request.Headers.Add("X-Forwarded-For", $"192.0.2.{i}");
-                    using HttpResponseMessage answer = await service.Process.Http.SendAsync(request);
-                    return answer.StatusCode;
-                })
-        );
-        long[] read = await Task.WhenAll(
-            Enumerable
-                .Range(0, 16)
-                .Select(async i =>
-                {
-                    using HttpResponseMessage answer = await service.Process.Http.GetAsync(
-                        $"/v1/config/large{i}",
-                        HttpCompletionOption.ResponseHeadersRead
-                    );
-                    long length = 0;
-                    byte[] part = new byte[64 * 1024];
-                    await using Stream content = await answer.Content.ReadAsStreamAsync();
-                    for (int count; (count = await content.ReadAsync(part)) > 0; length += count) { }
-
-                    return length;
-                })
-        );
-
-        Assert.All(put, status => Assert.Equal(HttpStatusCode.Created, status));
-        Assert.All(read, length => Assert.Equal(body.Length, length));
     }
 
     private static async Task<string> ReadAsync(TcpClient client)

@@ -1,6 +1,8 @@
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Testing;
-using LockService.Store;
+using LockService.Simulation;
+using LockService.Simulation.Scenarios;
+using LockService.Store.Documents;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -57,16 +59,23 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public async Task Failed_read_is_not_cached_even_if_its_caller_had_already_cancelled()
-    {
-        var first = new TaskCompletionSource<ReadOnlyMemory<byte>?>();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            _bodies.ReadAsync("body", 3, _ => first.Task, new CancellationToken(canceled: true))
-        );
-        first.SetException(new StoreUnavailableException("ZooKeeper is unavailable."));
+    public Task Failed_read_is_not_cached_even_if_its_caller_had_already_cancelled() =>
+        Scenario.RunAsync(async site =>
+        {
+            var value = new NewConfig(new byte[3], "text/plain", "me", null);
+            ConfigState state = (await site.Start().Configuration.PutAsync("k", value, StateCondition.None, null))!;
+            var version = new StoredVersion(1, state.BodyName, state.Size, state.ContentType, default, "me", null, null);
+            VirtualNetwork network = site.NewNetwork();
+            ConfigBodies bodies = site.Start(network: network).Get<ConfigBodies>();
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            network.Refuse(TimeSpan.FromSeconds(5));
+            network.Cut();
 
-        Assert.Equal(3, (await _bodies.ReadAsync("body", 3, _ => Task.FromResult<ReadOnlyMemory<byte>?>(new byte[3]), default))?.Length);
-    }
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => bodies.ReadAsync(version, new CancellationToken(canceled: true)));
+            await site.PassAsync(TimeSpan.FromSeconds(20));
+
+            Assert.Equal(3, (await bodies.ReadAsync(version, default))?.Length);
+        });
 
     private async Task<int?> ReadAsync(StoredVersion version) => (await _bodies.ReadAsync(version, default))?.Length;
 

@@ -34,7 +34,6 @@ internal static class ConfigEndpoints
         config
             .MapPut("/{name}", PutAsync)
             .WithName("putConfig")
-            .WithHeartbeats()
             .WithPermission("config", Verb.Use)
             .WithCommandProblems()
             .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost)
@@ -49,7 +48,6 @@ internal static class ConfigEndpoints
         config
             .MapPost("/{name}/rollback", RollBackAsync)
             .WithName("rollBackConfig")
-            .WithHeartbeats()
             .WithCommandProblems()
             .TakingIdempotencyKeys()
             .TakingReasons();
@@ -69,7 +67,7 @@ internal static class ConfigEndpoints
 
     /// <summary>Set a configuration key</summary>
     /// <remarks>
-    /// Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For
+    /// Stores the request body verbatim, up to 512 KiB; for example, `curl -T app.json`. Returns 201 if the key was created. For
     /// compare-and-set, send the key's `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it
     /// does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as
     /// `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this
@@ -124,7 +122,7 @@ internal static class ConfigEndpoints
         }
 
         string tag = query.Version is null ? value.State.EntityTag() : value.State.EntityTagOfVersion();
-        return value is { Body: null, Pieces: null } || (query.Version is not null && known.Matches(tag))
+        return value.Body is null || (query.Version is not null && known.Matches(tag))
             ? new NotModified(tag)
             : new ConfigValueResult(value, tag);
     }
@@ -186,7 +184,7 @@ internal static class ConfigEndpoints
     /// <summary>List or watch configuration keys</summary>
     /// <remarks>
     /// Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass
-    /// `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept:
+    /// `next` as `after`. With `values=true`, the values are included, and a page ends early at 4 MiB. With `Accept:
     /// text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys
     /// is sent first, and again whenever events may have been missed. Events do not include values.
     /// </remarks>

@@ -32,15 +32,10 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
             return;
         }
 
-        if (value.Pieces is null)
+        ReadOnlyMemory<byte> body = value.Body!.Value;
+        for (int from = 0; from < body.Length; from += PartBytes)
         {
-            await WriteAsync(httpContext, value.Body!.Value);
-            return;
-        }
-
-        await foreach (ReadOnlyMemory<byte> piece in value.Pieces.WithCancellation(httpContext.RequestAborted))
-        {
-            await WriteAsync(httpContext, piece);
+            await response.BodyWriter.WriteAsync(body.Slice(from, Math.Min(PartBytes, body.Length - from)), httpContext.RequestAborted);
         }
     }
 
@@ -49,14 +44,6 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
         builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status200OK, typeof(AnyBody), [AnyBodyMetadata.Unknown]));
         builder.Metadata.Add(new HeaderMetadata("ETag", "The strong entity tag of the value."));
         builder.Metadata.Add(new HeaderMetadata(VersionHeader, "The version number, starting at 1 when the key is created."));
-    }
-
-    private static async Task WriteAsync(HttpContext context, ReadOnlyMemory<byte> body)
-    {
-        for (int from = 0; from < body.Length; from += PartBytes)
-        {
-            await context.Response.BodyWriter.WriteAsync(body.Slice(from, Math.Min(PartBytes, body.Length - from)), context.RequestAborted);
-        }
     }
 }
 

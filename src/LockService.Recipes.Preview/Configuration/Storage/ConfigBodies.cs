@@ -39,31 +39,12 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
 
     internal void AddDeletion(AtomicWrite write, string name) => write.Delete(PathOf(name), -1);
 
-    internal string PathOf(string name) => $"{_path}/{name}";
-
-    /// <summary>
-    /// Reads a body. For a large body that is stored in pieces, returns only one letter per piece that says whether the piece is
-    /// compressed; <see cref="BodyPieces"/> reads the pieces themselves.
-    /// </summary>
+    /// <summary>Reads the body of a version.</summary>
     /// <returns>Null if it has been removed.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
-    internal Task<ReadOnlyMemory<byte>?> ReadAsync(StoredVersion version, CancellationToken cancellationToken) =>
-        ReadAsync(version.Body, version.PiecesBytes is null ? version.Size : 0, ReadAsync, cancellationToken);
-
-    /// <summary>Reads other immutable data, such as a piece, through the same cache.</summary>
-    /// <param name="name">A unique cache key.</param>
-    /// <param name="bytes">The approximate size of the data.</param>
-    /// <param name="read">Reads the data on a cache miss; returns null if it has been deleted.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    /// <inheritdoc cref="ReadAsync(StoredVersion, CancellationToken)"/>
-    internal async Task<ReadOnlyMemory<byte>?> ReadAsync(
-        string name,
-        int bytes,
-        Func<string, Task<ReadOnlyMemory<byte>?>> read,
-        CancellationToken cancellationToken
-    )
+    internal async Task<ReadOnlyMemory<byte>?> ReadAsync(StoredVersion version, CancellationToken cancellationToken)
     {
-        LinkedListNode<KnownBody> known = Find(name, bytes, read);
+        LinkedListNode<KnownBody> known = Find(version.Body, version.Size);
         if (await known.Value.Reading.Value.WaitAsync(cancellationToken) is { } body)
         {
             return body;
@@ -73,7 +54,9 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
         return null;
     }
 
-    private LinkedListNode<KnownBody> Find(string name, int bytes, Func<string, Task<ReadOnlyMemory<byte>?>> read)
+    private string PathOf(string name) => $"{_path}/{name}";
+
+    private LinkedListNode<KnownBody> Find(string name, int bytes)
     {
         lock (_gate)
         {
@@ -88,7 +71,7 @@ internal sealed class ConfigBodies(StoreReader store, CoordinationOptions option
                 Forget(known);
             }
 
-            known = _order.AddLast(new KnownBody(name, bytes + Overhead, new(() => read(name).MayBeAbandoned())));
+            known = _order.AddLast(new KnownBody(name, bytes + Overhead, new(() => ReadAsync(name).MayBeAbandoned())));
             _known.Add(name, known);
             _bytes += known.Value.Bytes;
             while (_bytes > maxBytes && _order.First != known)

@@ -126,13 +126,7 @@ internal sealed record StoredVersion(
     string By,
     string? Comment,
     string? BoundTo
-)
-{
-    /// <summary>
-    /// The stored size of the body's pieces (<see cref="Recipes.Preview.Configuration.Storage.BodyPieces"/>); null if the body fits in one znode.
-    /// </summary>
-    public int? PiecesBytes { get; init; }
-}
+);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -43,9 +43,7 @@ internal sealed class ConfigParticipant(
     /// <summary>Whether to load the newest body along with the key.</summary>
     internal bool IsBodyWanted { get; set; }
 
-    /// <summary>
-    /// The body of the newest version; null if there is none, or if it is too large for one znode (<see cref="BodyPieces"/>).
-    /// </summary>
+    /// <summary>The body of the newest version; null if the key does not exist, or if a concurrent write has deleted the body.</summary>
     internal ReadOnlyMemory<byte>? NewestBody
     {
         get
@@ -55,12 +53,7 @@ internal sealed class ConfigParticipant(
                 return null;
             }
 
-            if (!_new.TryGetValue(body, out NewConfig? put))
-            {
-                return _bodyBefore;
-            }
-
-            return put.Pieces is null ? put.Body : null;
+            return _new.TryGetValue(body, out NewConfig? put) ? put.Body : _bodyBefore;
         }
     }
 
@@ -76,12 +69,9 @@ internal sealed class ConfigParticipant(
     /// <param name="boundTo">The path of an existing lease whose end deletes the key; null for none.</param>
     internal StoredVersion Put(NewConfig value, string? boundTo = null)
     {
-        string body = value.Pieces?.Name ?? ConfigBodies.NewName();
+        string body = ConfigBodies.NewName();
         _new[body] = value;
-        var version = new StoredVersion(0, body, value.Body.Length, value.ContentType, default, value.By, value.Comment, null)
-        {
-            PiecesBytes = value.Pieces?.Bytes,
-        };
+        var version = new StoredVersion(0, body, value.Body.Length, value.ContentType, default, value.By, value.Comment, null);
         return Add(version, boundTo);
     }
 
@@ -162,7 +152,7 @@ internal sealed class ConfigParticipant(
         OldSlot = binding is { Data.IsEmpty: false } ? Encoding.UTF8.GetString(binding.Data.Span) : null;
         NewSlot = null;
         _bodyBefore =
-            IsBodyWanted && _before is { Newest.PiecesBytes: null } ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
+            IsBodyWanted && _before is not null ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
     }
 
     internal override void AddTo(AtomicWrite write)
@@ -193,8 +183,7 @@ internal sealed class ConfigParticipant(
             )
         )
         {
-            bodies.AddCreation(write, name, value.Pieces?.Forms ?? value.Body);
-            value.Pieces?.AddUseTo(write);
+            bodies.AddCreation(write, name, value.Body);
         }
 
         foreach (string name in _before?.BodiesMissingIn(key.Current.Content) ?? [])

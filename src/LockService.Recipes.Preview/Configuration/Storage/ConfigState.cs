@@ -1,4 +1,3 @@
-using LockService.Store;
 using LockService.Store.Feeds;
 
 namespace LockService.Recipes.Preview.Configuration.Storage;
@@ -15,11 +14,6 @@ public sealed record NewConfig(ReadOnlyMemory<byte> Body, string ContentType, st
     /// binding.
     /// </summary>
     public string? LeaseId { get; init; }
-
-    /// <summary>
-    /// The body as <see cref="BodyPieces"/> has split it for storage; null if it fits in one znode. Every attempt writes new pieces.
-    /// </summary>
-    internal NewPieces? Pieces { get; set; }
 }
 
 /// <summary>A version of a configuration key.</summary>
@@ -46,15 +40,8 @@ public sealed record ConfigState(
 
 /// <summary>A version of a configuration key, with its body.</summary>
 /// <param name="State">The version.</param>
-/// <param name="Body">The body; null if the caller already has it or did not request it, or if it exceeds 512 KiB.</param>
-public sealed record ConfigValue(ConfigState State, ReadOnlyMemory<byte>? Body)
-{
-    /// <summary>
-    /// Streams a body of more than 512 KiB; null for smaller bodies and in lists. Each buffer is valid only until the next one is
-    /// requested. Throws <see cref="StoreUnavailableException"/> if the version is deleted during the read.
-    /// </summary>
-    public IAsyncEnumerable<ReadOnlyMemory<byte>>? Pieces { get; init; }
-}
+/// <param name="Body">The body; null if the caller already has it or did not request it.</param>
+public sealed record ConfigValue(ConfigState State, ReadOnlyMemory<byte>? Body);
 
 /// <summary>The result of a rollback.</summary>
 public abstract record RollBackResult

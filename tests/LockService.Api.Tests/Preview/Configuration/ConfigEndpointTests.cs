@@ -154,23 +154,19 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Value_is_limited_to_32_MiB()
+    public async Task Value_is_limited_to_512_KiB()
     {
-        string largest = string.Concat(Enumerable.Range(0, 32 * 1024).Select(i => $"{i:D1024}"));
-        (await PutAsync(largest + "x")).ExpectProblem(413, "too-large");
+        string largest = string.Concat(Enumerable.Range(0, 512).Select(i => $"{i:D1024}"));
+        Answer rejected = (await PutAsync(largest + "x")).ExpectProblem(413, "too-large");
+        Assert.Matches("512 KiB.*store a reference", rejected.Text("detail"));
         (await fixture.Caller.GetAsync(Path)).Expect(404);
 
-        Assert.Equal(32 * 1024 * 1024, (await PutAsync(largest)).Expect(201).Number("size"));
+        Assert.Equal(512 * 1024, (await PutAsync(largest)).Expect(201).Number("size"));
         Answer read = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.True(largest == read.Body, "the value differs from what was stored");
         (await fixture.Caller.GetAsync(Path, ("If-None-Match", read.Headers["ETag"]))).Expect(304);
         Answer head = (await fixture.Caller.SendAsync(HttpMethod.Head, Path, null)).Expect(200);
-        Assert.Equal($"{32 * 1024 * 1024}", head.Headers["Content-Length"]);
-        Assert.Null((await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&values=true")).Expect(200).Json["items"]![0]!["text"]);
-
-        (await PutAsync(new string('y', 512 * 1024))).Expect(200);
-        Assert.Equal(512 * 1024, (await fixture.Caller.GetAsync(Path)).Expect(200).Body.Length);
-        Assert.Equal(largest.Length, (await fixture.Caller.GetAsync($"{Path}?version=1")).Expect(200).Body.Length);
+        Assert.Equal($"{512 * 1024}", head.Headers["Content-Length"]);
     }
 
     [Theory]
