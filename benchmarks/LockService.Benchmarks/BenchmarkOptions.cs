@@ -29,7 +29,7 @@ internal sealed record BenchmarkOptions
           --against DLL          peers: compare with this LockService.Api.dll instead of other systems. deployed, waiters, surge: add it (none)
           --systems A,B          waiters, surge: service, etcd, or both (both)
           --load-seconds S       waiters: the length of a row (10). surge: the length of the surge (30)
-          --instances N          peers, latency: the number of service instances (1)
+          --instances N          peers, latency: the number of service instances on ZooKeeper (1)
           --warm-up S            deployed, peers, latency, waiters: the first warm-up of a JIT-compiled system, in seconds (35)
           --rounds N             deployed, peers: the number of rounds, of which the median is reported (3)
           --seconds S            deployed, peers: the length of a round (1.2)

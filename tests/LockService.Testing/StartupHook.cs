@@ -16,6 +16,12 @@ internal static class StartupHook
             AppContext.SetData("LockService.PageEntries", entries);
         }
 
+        // Nor is a TCP port for the embedded store.
+        if (int.TryParse(Environment.GetEnvironmentVariable("TEST_STORE_PORT"), out int port))
+        {
+            AppContext.SetData("LockService.StorePort", port);
+        }
+
         new Thread(KillAtEndOfInput) { IsBackground = true, Name = "Test watchdog" }.Start();
     }
 

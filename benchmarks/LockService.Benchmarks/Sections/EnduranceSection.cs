@@ -48,8 +48,8 @@ internal sealed class EnduranceSection(ServiceProcess service)
             await using ServiceProcess service = await ServiceProcess.StartAsync(
                 ServiceProcess.BuiltAssembly,
                 "",
-                $"--LockService:DataDirectory={data.FullName}",
-                $"--LockService:EmbeddedPort={port}"
+                [$"TEST_STORE_PORT={port}"],
+[$"--LockService:DataDirectory={data.FullName}"]
             );
             await service.ReadyAsync();
             await new EnduranceSection(service).MeasureAsync(options, data, port, results);

@@ -46,18 +46,16 @@ internal sealed class Site(StoreKind kind, BenchmarkOptions options, string asse
         return load.Run(_warm.Add(system) ? options.WarmUp : options.WarmUp / 6);
     }
 
-    /// <summary>Returns the service's instances. With the embedded store, further instances connect to the first instance's store.</summary>
+    /// <summary>Returns the service's instances. The embedded store has only one.</summary>
     internal async Task<IReadOnlyList<ServiceProcess>> ServicesAsync()
     {
         if (_services.Count == 0)
         {
             BackingStore store = await StoreAsync();
-            int port = FreePort.Next();
-            bool sharesEmbedded = kind == StoreKind.Embedded && options.Instances > 1;
-            _services.Add(await store.StartServiceAsync(assembly, sharesEmbedded ? [$"--LockService:EmbeddedPort={port}"] : []));
-            while (_services.Count < options.Instances)
+            _services.Add(await store.StartServiceAsync(assembly, []));
+            while (store.Ensemble is { } ensemble && _services.Count < options.Instances)
             {
-                _services.Add(await ServiceProcess.StartAsync(assembly, store.Ensemble?.ConnectString ?? $"127.0.0.1:{port}"));
+                _services.Add(await ServiceProcess.StartAsync(assembly, ensemble.ConnectString));
             }
         }
 

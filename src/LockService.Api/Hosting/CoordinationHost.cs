@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using LockService.Api.Access;
 using LockService.Api.Settings;
 using LockService.EmbeddedStore;
@@ -26,7 +25,7 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
     private readonly IDisposable? _quotaSubscription;
     private readonly Lazy<Task> _closed;
 
-    /// <exception cref="StartupException">The embedded store's directory or port cannot be used.</exception>
+    /// <exception cref="StartupException">The embedded store's directory cannot be used.</exception>
     public CoordinationHost(
         IServiceProvider services,
         IOptionsMonitor<QuotaOptions> quotas,
@@ -122,7 +121,6 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
     private static string? Explain(Exception exception, EmbeddedStoreOptions options) =>
         exception switch
         {
-            SocketException => $"EmbeddedPort: the service cannot listen at port {options.Port}: {exception.Message}. Set another one.",
             StoreDamagedException => $"DataDirectory: {exception.Message} "
                 + "To keep your data and fencing tokens, restore a backup into a new directory with `lockctl restore FILE --to DIRECTORY`; "
                 + "docs/operations/backup-and-restore.md also says what to do if you have no backup.",

@@ -1,6 +1,4 @@
-using System.Buffers.Text;
 using System.ComponentModel.DataAnnotations;
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using LockService.Api.Settings;
 using LockService.EmbeddedStore;
@@ -42,13 +40,6 @@ internal sealed partial class StoreOptions : IValidatableObject
     /// <summary>The memory in MiB that the embedded store may use. Default: a third of the memory available to the process.</summary>
     [Range(1, 16_384)]
     public int EmbeddedMaxMegabytes { get; set; } = (int)(new EmbeddedStoreOptions().MaxBytes >> 20);
-
-    /// <summary>A loopback port on which the embedded store accepts ZooKeeper clients. Default: none.</summary>
-    [Range(1, 65_535)]
-    public int? EmbeddedPort { get; set; }
-
-    /// <summary>The embedded store's super user, in the format of ZooKeeper's <c>superDigest</c>. Default: none.</summary>
-    public string? EmbeddedSuperDigest { get; set; }
 
     /// <summary>The ZooKeeper session timeout to request. Default: 10 s.</summary>
     [Range(1_000, 60_000)]
@@ -99,8 +90,8 @@ internal sealed partial class StoreOptions : IValidatableObject
         {
             Directory =
                 Store == StoreKind.Memory ? null : Path.GetFullPath(DataDirectory ?? DefaultDataDirectory(AppContext.BaseDirectory)),
-            Port = EmbeddedPort,
-            SuperDigest = EmbeddedSuperDigest,
+            // Only tests set this, so that several instances can share the store of one.
+            Port = AppContext.GetData("LockService.StorePort") as int?,
             MaxBytes = (long)EmbeddedMaxMegabytes << 20,
         };
     }
@@ -169,11 +160,6 @@ internal sealed partial class StoreOptions : IValidatableObject
                 $"'{entry}' is not like locks/report or queues/mail-*. Valid kinds: locks, elections, semaphores, groups, once, queues."
             );
         }
-
-        if (EmbeddedSuperDigest is not null && !IsDigest(EmbeddedSuperDigest))
-        {
-            yield return Setting.Error(nameof(EmbeddedSuperDigest), "it is not a name, a colon, and the SHA-1 of name:password in Base64.");
-        }
     }
 
     /// <summary>
@@ -228,9 +214,6 @@ internal sealed partial class StoreOptions : IValidatableObject
         BridgedRecipe recipe = Enum.Parse<BridgedRecipe>(match.Groups["recipe"].Value, ignoreCase: true);
         return new BridgeOptions(match.Groups["names"].Value, recipe, chroot + match.Groups["path"].Value);
     }
-
-    private static bool IsDigest(string digest) =>
-        digest.Split(':') is [{ Length: > 0 }, var hash] && Base64.IsValid(hash, out int bytes) && bytes == SHA1.HashSizeInBytes;
 
     [GeneratedRegex(
         @"^(?<names>[A-Za-z0-9._:@~-]+\*?|\*)=(?<recipe>kazoo|InterProcessMutex|InterProcessReadWriteLock):(?<path>/.+)\z",

@@ -42,7 +42,7 @@ public sealed partial class MisnamedSettingTests
             ("LOCKSERVICE_ZOOKEEPER_SERVERS", "ZooKeeper"),
             ("LOCKSERVICE_DATA_DIR", "DataDirectory"),
             ("lockservice_session_timeout", "SessionTimeoutMs"),
-            ("LOCKSERVICE_EMBEDDED_PORT", "EmbeddedPort"),
+            ("LOCKSERVICE_MAX_WAITERS", "MaxWaiters"),
             ("LOCKSERVICE_SEED", null),
         ];
 

@@ -121,7 +121,6 @@ public sealed class SettingsValidationTests : IDisposable
     [InlineData("TokenIssuer: it has no effect without TokenAuthority or TokenKeyFile.", "TokenIssuer=a")]
     [InlineData("Public: 'all' is not one of document", "Public=all")]
     [InlineData("MetricNames: 'counters/a' is not like locks/report", "MetricNames=locks/a,counters/a")]
-    [InlineData("EmbeddedSuperDigest: it is not a name, a colon", "EmbeddedSuperDigest=super:hush")]
     public void Invalid_setting_is_reported(string expected, params string[] settings) => AssertOneError(expected, settings);
 
     [Theory]

@@ -63,16 +63,6 @@ public sealed class StartupTests
         string line = Assert.Single(await FailAsync($"--urls=http://{taken.LocalEndpoint}", "--LockService:Store=memory"));
 
         Assert.Contains("address already in use. Stop the process that uses it, or set another address", line, StringComparison.Ordinal);
-        Assert.StartsWith(
-            "lockservice: LockService:EmbeddedPort: the service cannot listen at port ",
-            Assert.Single(
-                await FailAsync(
-                    $"--LockService:EmbeddedPort={((System.Net.IPEndPoint)taken.LocalEndpoint).Port}",
-                    "--LockService:Store=memory"
-                )
-            ),
-            StringComparison.Ordinal
-        );
     }
 
     [Fact]

@@ -33,7 +33,7 @@ internal sealed class Instance : IAsyncDisposable
     /// <summary>The service's assembly. A change takes effect when the process next starts.</summary>
     internal string Assembly { get; set; }
 
-    /// <summary>The command-line settings that make this instance host the embedded store. Empty if it does not host the store.</summary>
+    /// <summary>The environment variables that make this instance host the embedded store. Empty if it does not host the store.</summary>
     internal string[] Embedded { get; set; } = [];
 
     /// <summary>Additional command-line settings. A change takes effect when the process next starts.</summary>
@@ -63,7 +63,6 @@ internal sealed class Instance : IAsyncDisposable
         [
             $"--LockService:SessionTimeoutMs={SessionTimeoutMs}",
             "--LockService:DrainDelayMs=0",
-            .. Embedded,
             .. Settings,
         ];
 
@@ -71,7 +70,7 @@ internal sealed class Instance : IAsyncDisposable
         ServiceProcess process = await ServiceProcess.StartAsync(
             Assembly,
             servers,
-            ["TEST_PAGE_ENTRIES=2", .. environment ?? []],
+            ["TEST_PAGE_ENTRIES=2", .. Embedded, .. environment ?? []],
             settings
         );
         Front.Retarget(process.Address.Port);
