@@ -19,19 +19,18 @@ internal static partial class ContractDocumentSetup
 {
     private const string Description = $$"""
         Distributed locks, atomic counters and queues over HTTP, backed by Apache ZooKeeper.
+        In Swagger UI, open a call and press **Execute**: the examples work as they are.
 
-        **Try it.** In Swagger UI, open each operation and press **Execute**. The example requests work as they are.
+        <details><summary>Retries and conventions</summary>
 
-        1. **Locks: acquire** grants the lock `report` for ten minutes, and returns a `leaseId` and a `fencingToken`. A second acquire gets `409`.
-        2. **Locks: renew** restarts the lease's TTL, and **release** frees the lock.
-        3. **Counters: increment** adds to a counter and returns the new value.
-        4. **Queues: enqueue** adds a message, **dequeue** leases it to you, and **ack** deletes it.
+        - **Retries.** Give each call its own random `Idempotency-Key`, and set a client timeout of about 10 s. After a timeout, a broken connection or a 5xx, send the same request with the same key again, for up to two minutes. It is applied once, and a request that waits for a lock keeps its queue position.
+        - **Errors** are RFC 9457 problems with a stable `code`. After the service's 4xx or 503, that attempt was not applied. After a 504 or a proxy's error, the outcome is unknown until you retry.
+        - **Durations** are integers in milliseconds, and timestamps are RFC 3339 in UTC.
+        - **Unknown fields** in a request body are rejected, and `null` means the same as an omitted field.
+        - **`{{Examples.LeasePlaceholder}}`** in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.
+        - **Tracing.** `X-Request-Id` is echoed, and `traceparent` is propagated.
 
-        `{{Examples.LeasePlaceholder}}` in an example stands for the `leaseId` from acquire or dequeue. Swagger UI inserts the last one that it received in this browser tab.
-
-        **Conventions.** Durations are integers in milliseconds, and timestamps are RFC 3339 in UTC. Unknown fields in a request body are rejected, and `null` means the same as an omitted field. Every error is an RFC 9457 problem with a stable `code`. After a 4xx or 503, the request was not applied. After a 504 the outcome is unknown: retry with the same `Idempotency-Key`. `X-Request-Id` is echoed, and `traceparent` is propagated.
-
-        **Heartbeats.** With the header `Prefer: heartbeat`, a request that has waited for 3 s gets `202` and blank lines every 2 s, so that its client can detect a frozen instance. One line of JSON with the real `status` and `headers` follows, and then the real body.
+        </details>
         """;
 
     /// <summary>The operations that come first, in this order. All others follow in the order in which Program.cs maps them.</summary>
