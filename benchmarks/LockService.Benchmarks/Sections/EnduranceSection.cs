@@ -49,7 +49,7 @@ internal sealed class EnduranceSection(ServiceProcess service)
                 ServiceProcess.BuiltAssembly,
                 "",
                 [$"TEST_STORE_PORT={port}"],
-[$"--LockService:DataDirectory={data.FullName}"]
+                [$"--LockService:DataDirectory={data.FullName}"]
             );
             await service.ReadyAsync();
             await new EnduranceSection(service).MeasureAsync(options, data, port, results);

@@ -52,12 +52,7 @@ internal static class RouteAccessExtensions
     /// <param name="kind">The kind of resource, as in permissions. Null if each name in the request has its own kind.</param>
     /// <param name="verb">The required level, if it differs from the default of <see cref="RouteAccess.VerbOf"/>.</param>
     /// <param name="area">The area with which operators can make the endpoints public.</param>
-    internal static TBuilder WithPermission<TBuilder>(
-        this TBuilder endpoints,
-        string? kind,
-        Verb? verb = null,
-        PublicArea? area = null
-    )
+    internal static TBuilder WithPermission<TBuilder>(this TBuilder endpoints, string? kind, Verb? verb = null, PublicArea? area = null)
         where TBuilder : IEndpointConventionBuilder
     {
         if (endpoints is IEndpointRouteBuilder group && kind is not (null or RouteAccess.Service))

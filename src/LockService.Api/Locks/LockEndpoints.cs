@@ -89,7 +89,8 @@ internal static class LockEndpoints
     /// Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are
     /// served in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted
     /// from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a
-    /// client that stalled and lost its lease.
+    /// client that stalled and lost its lease. An `Idempotency-Key` must be random for each call: clients that send the same key and body
+    /// get the same lease. For a long wait, use a client timeout of about 10 s and retry with the key, which keeps your queue position.
     /// </remarks>
     private static async Task<Results<Ok<LeaseReply>, LockHeld, AlreadyRan, LeaseLost>> AcquireAsync(
         Command<AcquireRequest> command,

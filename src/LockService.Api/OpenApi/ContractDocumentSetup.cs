@@ -92,6 +92,7 @@ internal static partial class ContractDocumentSetup
             swagger.MapType<JsonText>(() => new OpenApiSchema());
             swagger.MapType<AnyBody>(() => AnyBodyMetadata.Schema);
             swagger.OperationFilter<OperationDetailsFilter>();
+            swagger.DocumentFilter<SharedParametersFilter>();
             swagger.SchemaFilter<SchemaDetailsFilter>();
         });
     }

@@ -20,6 +20,7 @@ internal sealed class OperationDetailsFilter : IOperationFilter
         AddExamples(operation, Examples.Of(context));
         AddHeaders(operation, context);
         DescribeTag(operation, context);
+        RemoveCopiedDescriptions(operation);
         operation.Responses = Sorted(operation.Responses);
     }
 
@@ -90,13 +91,16 @@ internal sealed class OperationDetailsFilter : IOperationFilter
             )
             {
                 response.Headers ??= new Dictionary<string, IOpenApiHeader>();
-                response.Headers[header.Name] = new OpenApiHeader
-                {
-                    Description = header.Description,
-                    Schema = new OpenApiSchema { Type = JsonSchemaType.String },
-                };
+                response.Headers[header.Name] = ReferenceTo(header, context.Document);
             }
         }
+    }
+
+    private static OpenApiHeaderReference ReferenceTo(HeaderMetadata header, OpenApiDocument document)
+    {
+        var schema = new OpenApiSchema { Type = JsonSchemaType.String };
+        document.AddComponent<IOpenApiHeader>(header.Name, new OpenApiHeader { Description = header.Description, Schema = schema });
+        return new OpenApiHeaderReference(header.Name, document);
     }
 
     private static void DescribeTag(OpenApiOperation operation, OperationFilterContext context)
@@ -108,6 +112,20 @@ internal sealed class OperationDetailsFilter : IOperationFilter
         {
             operation.Extensions ??= new Dictionary<string, IOpenApiExtension>();
             operation.Extensions["x-stability"] = new JsonNodeExtension(JsonValue.Create("preview"));
+        }
+    }
+
+    /// <summary>Swashbuckle copies the description of a body's schema next to every reference to that schema.</summary>
+    private static void RemoveCopiedDescriptions(OpenApiOperation operation)
+    {
+        IEnumerable<OpenApiMediaType> bodies = operation
+            .Responses!.Values.OfType<OpenApiResponse>()
+            .Select(response => response.Content)
+            .Append(operation.RequestBody?.Content)
+            .SelectMany(content => content?.Values ?? []);
+        foreach (OpenApiSchemaReference schema in bodies.Select(body => body.Schema).OfType<OpenApiSchemaReference>())
+        {
+            schema.Description = null;
         }
     }
 

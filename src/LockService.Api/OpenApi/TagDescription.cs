@@ -15,5 +15,7 @@ internal static class TagDescriptionExtensions
 
     /// <summary>Like <see cref="WithTag"/>, for a feature whose API may change in a minor release, and that can be disabled.</summary>
     internal static RouteGroupBuilder WithPreviewTag(this RouteGroupBuilder group, PreviewFeatures feature, string name, string text) =>
-        group.WithTags(name).WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), new RequiredFeature(feature));
+        group
+            .WithTags(name)
+            .WithMetadata(new TagDescription($"**Preview: may change in a minor release.** {text}"), new RequiredFeature(feature));
 }

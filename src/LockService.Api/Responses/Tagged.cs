@@ -17,9 +17,7 @@ internal sealed class Tagged<TResult>(TResult result, long? version) : IResult, 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder)
     {
         TResult.PopulateMetadata(method, builder);
-        builder.Metadata.Add(
-            new HeaderMetadata("ETag", "The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`.")
-        );
+        builder.Metadata.Add(HeaderMetadata.ETag);
     }
 }
 

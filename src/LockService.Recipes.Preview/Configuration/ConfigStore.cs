@@ -8,12 +8,7 @@ using LockService.Store.Requests;
 namespace LockService.Recipes.Preview.Configuration;
 
 /// <summary>Reads configuration keys and their bodies, and enlists keys in transactions. Thread-safe.</summary>
-internal sealed class ConfigStore(
-    DocumentDirectories directories,
-    ConfigBodies bodies,
-    StoreReader store,
-    TimeProvider clock
-)
+internal sealed class ConfigStore(DocumentDirectories directories, ConfigBodies bodies, StoreReader store, TimeProvider clock)
 {
     /// <summary>How often a read is attempted when concurrent writes keep deleting the body that it is about to fetch.</summary>
     internal const int MaxReadAttempts = 5;
@@ -71,14 +66,7 @@ internal sealed class ConfigStore(
             if (Array.TrueForAll(read, body => body is not null))
             {
                 return new Page<ConfigValue>(
-                    [
-                        .. fitting.Zip(read, (item, body) =>
-                            new ConfigValue(
-                                StateOf(item.Name, item.Document)!,
-                                body
-                            )
-                        ),
-                    ],
+                    [.. fitting.Zip(read, (item, body) => new ConfigValue(StateOf(item.Name, item.Document)!, body))],
                     fitting.Count < items.Count ? fitting[^1].Name : next
                 )
                 {

@@ -68,11 +68,7 @@ internal sealed class ConfigurationRecipe(
         {
             LeaseParticipant? holder = value.LeaseId is null ? null : EnlistLease(value.LeaseId);
             ConfigParticipant part = keys.Enlist(key);
-            return idempotency.RunAsync(
-                request,
-                CommitAsync,
-                outcome => Replay(key, outcome)
-            );
+            return idempotency.RunAsync(request, CommitAsync, outcome => Replay(key, outcome));
 
             async Task<ConfigState?> CommitAsync(IdempotencyRecord? record, Deadline deadline)
             {

@@ -94,8 +94,7 @@ internal sealed class TransactionRecipe(
 
         return await idempotency.RunAsync<TransactionAnswer>(
             key,
-            (record, deadline) =>
-                CommitAsync(conditions, then, otherwise, record, deadline),
+            (record, deadline) => CommitAsync(conditions, then, otherwise, record, deadline),
             outcome =>
             {
                 StoredTransaction stored = JsonSerializer.Deserialize(outcome.Json.Span, StoredTransactionJson.Default.StoredTransaction)!;

@@ -98,7 +98,7 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         string path = operation.Path.Replace("{name}", Uri.EscapeDataString(name), StringComparison.Ordinal);
         var query = new List<string>();
         var headers = new Dictionary<string, string>();
-        foreach (JsonNode parameter in (operation.Definition["parameters"]?.AsArray() ?? []).OfType<JsonNode>())
+        foreach (JsonNode parameter in (operation.Definition["parameters"]?.AsArray() ?? []).Select(item => document.Resolve(item!)))
         {
             string field = (string)parameter["name"]!;
             string place = (string)parameter["in"]!;

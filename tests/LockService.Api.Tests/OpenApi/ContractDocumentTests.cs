@@ -129,6 +129,36 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
     }
 
     [Fact]
+    public async Task No_parameter_or_response_header_is_written_out_in_two_operations()
+    {
+        JsonNode[] operations =
+        [
+            .. (await DocumentAsync())["paths"]!.AsObject().SelectMany(path => path.Value!.AsObject()).Select(method => method.Value!),
+        ];
+        IEnumerable<JsonNode?> parameters = operations.SelectMany(operation => operation["parameters"] as JsonArray ?? []);
+        IEnumerable<JsonNode?> headers =
+            from operation in operations
+            from response in operation["responses"]!.AsObject()
+            from header in response.Value!["headers"]?.AsObject() ?? []
+            select header.Value;
+
+        Assert.Distinct(parameters.Concat(headers).Where(part => part!["$ref"] is null).Select(part => part!.ToJsonString()));
+    }
+
+    [Fact]
+    public async Task Document_advises_random_keys_and_does_not_mention_the_heartbeats_of_the_libraries()
+    {
+        JsonObject document = await DocumentAsync();
+
+        Assert.DoesNotContain("Prefer: heartbeat", document.ToJsonString(), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            "random",
+            (string)document["paths"]!["/v1/locks/{name}/acquire"]!["post"]!["description"]!,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Numbers_in_the_document_are_integers_with_a_format()
     {
         JsonObject schemas = (await DocumentAsync())["components"]!["schemas"]!.AsObject();
@@ -254,8 +284,8 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             where !own["required"]!.AsArray().GetValues<string>().Contains(property.Key)
             select property.Key;
 
-        // A full disk has no figures.
-        Assert.Equal(["used", "limit", "setting"], optional);
+        // A counter may have no TTL, and a full disk has no figures.
+        Assert.Equal(["expiresInMs", "used", "limit", "setting"], optional);
     }
 
     [Fact]
@@ -405,6 +435,9 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
                     .AsObject()
                     .Select(response => KeyValuePair.Create<string, JsonNode?>(response.Key, Follow(document, response.Value!).DeepClone()))
             );
+            operation["parameters"] = new JsonArray([
+                .. (operation["parameters"] as JsonArray ?? []).Select(parameter => Follow(document, parameter!).DeepClone()),
+            ]);
             operations.Add((method, path, operation));
         }
 

@@ -84,9 +84,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
                 case < 6:
                     TransactionOperation[] puts =
                     [
-                        .. Enumerable
-                            .Range(0, 2)
-                            .Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null))),
+                        .. Enumerable.Range(0, 2).Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null))),
                     ];
                     await one.Transactions.RunAsync([], puts, [], null, default);
                     kept.InsertRange(0, [(next + 1, $"{i}.1", null), (next, $"{i}.0", null)]);
@@ -113,8 +111,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
             Assert.Equal(text, await TextAsync(fresh, "k", version));
         }
 
-        static NewConfig Value(string text, string? comment) =>
-            new(Encoding.UTF8.GetBytes(text), "text/plain", "me", comment);
+        static NewConfig Value(string text, string? comment) => new(Encoding.UTF8.GetBytes(text), "text/plain", "me", comment);
     }
 
     [Fact]

@@ -20,11 +20,7 @@ internal static class BarrierEndpoints
     {
         RouteGroupBuilder barriers = routes
             .MapGroup("/v1/barriers")
-            .WithPreviewTag(
-                PreviewFeatures.Barriers,
-                "Barriers",
-                "Barriers at which a fixed number of participants wait for each other."
-            )
+            .WithPreviewTag(PreviewFeatures.Barriers, "Barriers", "Barriers at which a fixed number of participants wait for each other.")
             .WithMetadata(BarrierExamples.All)
             .WithStoreProblems()
             .WithPermission("barriers");

@@ -23,11 +23,7 @@ internal static class ConfigEndpoints
     {
         RouteGroupBuilder config = routes
             .MapGroup("/v1/config")
-            .WithPreviewTag(
-                PreviewFeatures.Configuration,
-                "Configuration",
-                "A versioned key-value store with compare-and-set and watches."
-            )
+            .WithPreviewTag(PreviewFeatures.Configuration, "Configuration", "A versioned key-value store with compare-and-set and watches.")
             .WithMetadata(ConfigExamples.All)
             .WithStoreProblems()
             .WithPermission("config");
@@ -39,11 +35,7 @@ internal static class ConfigEndpoints
             .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost)
             .WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest)
             .TakingIdempotencyKeys();
-        config
-            .MapMethods("/{name}", Methods.GetAndHead, GetAsync)
-            .WithName("getConfig")
-            .AllowStaleReads()
-            .WithWaiting();
+        config.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getConfig").AllowStaleReads().WithWaiting();
         config.MapMethods("/{name}/history", Methods.GetAndHead, ListVersionsAsync).WithName("getConfigHistory").AllowStaleReads();
         config
             .MapPost("/{name}/rollback", RollBackAsync)

@@ -151,8 +151,7 @@ internal sealed class ConfigParticipant(
         _isBound = binding is not null;
         OldSlot = binding is { Data.IsEmpty: false } ? Encoding.UTF8.GetString(binding.Data.Span) : null;
         NewSlot = null;
-        _bodyBefore =
-            IsBodyWanted && _before is not null ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
+        _bodyBefore = IsBodyWanted && _before is not null ? await bodies.ReadAsync(_before.Newest, CancellationToken.None) : null;
     }
 
     internal override void AddTo(AtomicWrite write)

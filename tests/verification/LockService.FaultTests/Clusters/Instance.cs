@@ -59,12 +59,7 @@ internal sealed class Instance : IAsyncDisposable
     internal async Task StartAsync(IEnumerable<string>? environment = null)
     {
         string servers = Embedded.Length > 0 ? "" : string.Join(',', ToZooKeeper.Select(link => $"127.0.0.1:{link.Port}"));
-        string[] settings =
-        [
-            $"--LockService:SessionTimeoutMs={SessionTimeoutMs}",
-            "--LockService:DrainDelayMs=0",
-            .. Settings,
-        ];
+        string[] settings = [$"--LockService:SessionTimeoutMs={SessionTimeoutMs}", "--LockService:DrainDelayMs=0", .. Settings];
 
         // With the smallest pages, even a few waiters create and delete pages all the time.
         ServiceProcess process = await ServiceProcess.StartAsync(
