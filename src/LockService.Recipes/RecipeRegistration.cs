@@ -1,3 +1,4 @@
+using LockService.Recipes.Auditing;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Hosting;
@@ -64,6 +65,7 @@ internal static class RecipeRegistration
         services.AddElections();
         services.AddStore();
         services.AddSingleton<InstanceMetrics>();
+        services.AddRecipe<AuditEvents>();
         addServices?.Invoke(services);
         return services;
     }

@@ -42,9 +42,9 @@ public abstract class TestService : IAsyncDisposable
     /// <summary>The most recent audit lines.</summary>
     public virtual IReadOnlyList<string> AuditTail() => _audit.ToArray();
 
-    /// <summary>The requests in <see cref="AuditTail"/>, without the lines that only count suppressed entries.</summary>
+    /// <summary>The requests in <see cref="AuditTail"/>, without ended leases, dead letters and the counts of omitted entries.</summary>
     public IReadOnlyList<JsonObject> AuditedRequests() =>
-        [.. AuditTail().Select(line => JsonNode.Parse(line)!["State"]).OfType<JsonObject>()];
+        [.. AuditTail().Select(line => JsonNode.Parse(line)!["State"]).OfType<JsonObject>().Where(state => state.ContainsKey("RequestId"))];
 
     /// <summary>Waits until <c>/readyz</c> returns 200.</summary>
     public async Task ReadyAsync()

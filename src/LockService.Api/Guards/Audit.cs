@@ -1,80 +1,79 @@
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
-using LockService.Api.Settings;
+using LockService.Store.Requests;
 using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Guards;
 
 /// <summary>
-/// Middleware that writes the audit log: every change, and every request rejected by authentication, authorization or a quota. Lease ids,
-/// API keys and bodies are never logged.
+/// Middleware that decides which requests go into the <see cref="AuditLog"/>: changes, requests for a lease that had already ended, and
+/// requests rejected by authentication, authorization or a quota. Lease ids, API keys and bodies are never logged.
 /// </summary>
-internal sealed partial class Audit(
-    RequestDelegate next,
-    IOptions<ServerOptions> server,
-    IOptions<GuardOptions> guards,
-    ILoggerFactory logs,
-    AuditTrail trail,
-    TimeProvider clock
-)
+internal sealed class Audit(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, AuditTrail trail)
 {
     /// <summary>The log category, with which operators filter or disable the audit log.</summary>
     internal const string Category = "LockService.Audit";
 
-    private readonly ILogger _log = logs.CreateLogger(Category);
     private readonly GuardOptions _options = guards.Value;
-    private readonly bool _hasJsonLogs = server.Value.HasJsonLogs;
 
-    public Task InvokeAsync(HttpContext context) =>
-        _log.IsEnabled(LogLevel.Information) || _options.AuditFile is not null ? ServeAsync(context) : next(context);
+    public Task InvokeAsync(HttpContext context) => log.IsEnabled ? ServeAsync(context) : next(context);
 
     private async Task ServeAsync(HttpContext context)
     {
         await next(context);
         RouteAccess? access = context.GetEndpoint()?.Metadata.GetMetadata<RouteAccess>();
         ProblemKind? problem = context.Response.StatusCode < 400 ? null : context.Features.Get<ProblemKind>();
+        AuditedReply? reply = context.Features.Get<AuditedReply>();
+        if (CategoryOf(context, access, problem) is { } category && (category != AuditCategory.Rejection || TryCountRejection(context)))
+        {
+            // A rejected request changed nothing, so one line is enough even if it named many resources.
+            foreach (
+                AuditedNames names in AuditedNames.Of(context, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
+            )
+            {
+                log.Write(category, EntryOf(context, problem, reply, names));
+            }
+        }
+
         if (
-            CategoryOf(context, access, problem) is not { } category
-            || (category == AuditCategory.Rejection && !trail.TryCountRejection(CallerAddress.NameOf(context)))
+            (problem == ProblemKind.LeaseLost || reply is AuditedReply.Lost)
+            && HolderActionOf(context) is { } action
+            && TryCountRejection(context)
         )
         {
-            return;
-        }
-
-        if (context.Features.Get<RequestedResources>() is not { } resources)
-        {
-            Write(context, problem, category, new AuditedNames(access?.Kind, AuditedNames.InPath(context.Request.RouteValues)));
-            return;
-        }
-
-        // A rejected request changed nothing, so one line is enough even if it named many resources.
-        foreach (
-            AuditedNames names in AuditedNames.In(resources, access?.Kind).Take(category == AuditCategory.Rejection ? 1 : int.MaxValue)
-        )
-        {
-            Write(context, problem, category, names);
+            foreach (AuditedNames names in AuditedNames.Of(context, access?.Kind, (reply as AuditedReply.Lost)?.LeaseIds))
+            {
+                log.Write(AuditCategory.Rejection, AuditEntries.Late(context, problem, names, action));
+            }
         }
     }
 
-    private void Write(HttpContext context, ProblemKind? problem, AuditCategory category, AuditedNames names)
+    private static AuditEntry EntryOf(HttpContext context, ProblemKind? problem, AuditedReply? reply, AuditedNames names) =>
+        reply is AuditedReply.Lease lease && OperationOf(context) is "acquire" or "campaign"
+            ? AuditEntries.Granted(context, names, lease, isReplay: context.Features.Get<KeyedRequest>() is { Replayed: true })
+            : AuditEntries.Request(context, problem, names);
+
+    /// <summary>The last segment of the route, such as <c>renew</c>.</summary>
+    private static ReadOnlySpan<char> OperationOf(HttpContext context)
     {
-        if (_hasJsonLogs || _options.AuditFile is not null)
-        {
-            trail.Add(category, AuditLine.Of(context, problem, names, clock.GetUtcNow()));
-            return;
-        }
-
-        string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        Log.Request(
-            _log,
-            $"{context.Request.Method} {route}",
-            string.Join(", ", names.Names),
-            context.Response.StatusCode,
-            context.Principal ?? CallerAddress.Of(context),
-            AuditLine.RejectionOf(context, problem) is { } reason ? $": {reason}" : ""
-        );
+        string route = AuditLine.RouteOf(context);
+        return route.AsSpan(route.LastIndexOf('/') + 1);
     }
+
+    /// <summary>What a holder asks for with this request; null if it is not a request for the holder's own lease.</summary>
+    private static string? HolderActionOf(HttpContext context) =>
+        OperationOf(context) switch
+        {
+            "renew" or "extend" => "renewal",
+            "release" or "resign" or "leave" => "release",
+            "ack" => "acknowledgement",
+            "nack" => "nack",
+            "proclaim" => "proclamation",
+            _ => null,
+        };
+
+    private bool TryCountRejection(HttpContext context) => trail.TryCountRejection(CallerAddress.NameOf(context));
 
     /// <summary>Classifies a finished request, or returns null if it is not audited.</summary>
     private AuditCategory? CategoryOf(HttpContext context, RouteAccess? access, ProblemKind? problem)
@@ -89,8 +88,10 @@ internal sealed partial class Audit(
             return AuditCategory.Rejection;
         }
 
+        // Successful renewals would bury a lock's history, and a successful release is logged as the end of its lease.
         string method = context.Request.Method;
-        if (access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
+        bool isRoutine = status < 400 && OperationOf(context) is "renew" or "extend" or "release" or "resign";
+        if (isRoutine || access is null || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || access.VerbOf(method) == Verb.Read)
         {
             return _options.AuditReads && ApiPaths.Matches(context.Request.Path) ? AuditCategory.Read : null;
         }
@@ -104,11 +105,5 @@ internal sealed partial class Audit(
                     or StatusCodes.Status504GatewayTimeout
             ? AuditCategory.Change
             : null;
-    }
-
-    private static partial class Log
-    {
-        [LoggerMessage(1, LogLevel.Information, "{Request} {Name} {Status} by {Caller}{Reason}")]
-        internal static partial void Request(ILogger log, string request, string name, int status, string caller, string reason);
     }
 }

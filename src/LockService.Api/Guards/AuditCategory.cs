@@ -3,12 +3,12 @@ namespace LockService.Api.Guards;
 /// <summary>The category of an audit record. When buffer space is short, changes have priority.</summary>
 internal enum AuditCategory
 {
-    /// <summary>A request that changed state, or may have.</summary>
+    /// <summary>A change of state, or a request that may have caused one.</summary>
     Change,
 
-    /// <summary>A request that was rejected by authentication, authorization or a quota.</summary>
+    /// <summary>A request that was rejected by authentication, authorization or a quota, or because its lease had ended.</summary>
     Rejection,
 
-    /// <summary>A read request.</summary>
+    /// <summary>A read, or a successful request to renew or release.</summary>
     Read,
 }

@@ -28,7 +28,7 @@ internal static class AuditLine
     private static Utf8JsonWriter? s_json;
 
     /// <returns>The line, which is valid until this thread formats the next one.</returns>
-    internal static ReadOnlySpan<byte> Of(HttpContext context, ProblemKind? problem, AuditedNames names, DateTimeOffset now)
+    internal static ReadOnlySpan<byte> Of(in AuditEntry entry, DateTimeOffset now)
     {
         ArrayBufferWriter<byte> bytes = s_bytes ??= new ArrayBufferWriter<byte>(1024);
         Utf8JsonWriter json = s_json ??= new Utf8JsonWriter(bytes, s_options);
@@ -39,7 +39,15 @@ internal static class AuditLine
         s_times.Write(json, now, ContractJson.Options);
         json.WriteString("LogLevel"u8, "Information"u8);
         json.WriteString("Category"u8, Audit.Category);
-        WriteRequest(json, context, problem, names);
+        json.WriteString("Message"u8, entry.Message);
+        json.WriteStartObject("State"u8);
+        WriteSubject(json, entry);
+        if (entry.Request is { } request)
+        {
+            WriteRequest(json, request, entry.Problem);
+        }
+
+        json.WriteEndObject();
         json.WriteEndObject();
         json.Flush();
         bytes.Write("\n"u8);
@@ -49,42 +57,30 @@ internal static class AuditLine
     /// <summary>Returns a name as it appears between the quotes in a line.</summary>
     internal static ReadOnlySpan<byte> Encode(string name) => JsonEncodedText.Encode(name, s_options.Encoder).EncodedUtf8Bytes;
 
-    /// <summary>Returns why the client was not authenticated, or null if the request did not fail for that reason.</summary>
-    internal static string? RejectionOf(HttpContext context, ProblemKind? problem) =>
-        problem == ProblemKind.Unauthenticated || problem == ProblemKind.AuthenticationUnavailable
-            ? context.Features.Get<CredentialRejection>()?.Reason
-            : null;
+    /// <summary>Returns the template of the request's route; empty if no route matched.</summary>
+    internal static string RouteOf(HttpContext context) => (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
 
-    private static void WriteRequest(Utf8JsonWriter json, HttpContext context, ProblemKind? problem, AuditedNames names)
+    /// <summary>
+    /// Returns why the client was not authenticated, or else the reason that the client gave. Configuration writes send their reason as the
+    /// "comment" parameter.
+    /// </summary>
+    internal static string? ReasonOf(HttpContext context, ProblemKind? problem)
     {
         HttpRequest request = context.Request;
-        string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        json.WriteString("Message"u8, route);
-        json.WriteStartObject("State"u8);
-        if (context.Principal is { } principal)
-        {
-            json.WriteString("Principal"u8, principal);
-            json.WriteString("KeyId"u8, context.Caller?.KeyId);
-        }
+        bool isUnauthenticated = problem == ProblemKind.Unauthenticated || problem == ProblemKind.AuthenticationUnavailable;
+        string? reason = isUnauthenticated ? context.Features.Get<CredentialRejection>()?.Reason : null;
+        reason ??= request.QueryString.HasValue ? (string?)request.Query["reason"] ?? request.Query["comment"] : null;
+        return reason?[..Math.Min(MaxText, reason.Length)];
+    }
 
-        json.WriteString("Address"u8, CallerAddress.Of(context));
-        if (context.Features.Get<RequestOwner>() is { } owner)
-        {
-            json.WriteString("Owner"u8, owner.Name);
-        }
-
-        json.WriteString("RequestId"u8, context.TraceIdentifier);
-        json.WriteString("Method"u8, request.Method);
-        json.WriteString("Route"u8, route);
-        if (names.Kind is not null)
-        {
-            json.WriteString("Kind"u8, names.Kind);
-        }
-
-        if (names.Names.Count > 0)
+    private static void WriteSubject(Utf8JsonWriter json, in AuditEntry entry)
+    {
+        WriteIfPresent(json, "Event"u8, entry.Event);
+        WriteIfPresent(json, "Kind"u8, entry.Names.Kind);
+        if (entry.Names.Names.Count > 0)
         {
             json.WriteStartArray("Resources"u8);
-            foreach (string name in names.Names)
+            foreach (string name in entry.Names.Names)
             {
                 json.WriteStringValue(name);
             }
@@ -92,23 +88,35 @@ internal static class AuditLine
             json.WriteEndArray();
         }
 
-        json.WriteNumber("Status"u8, context.Response.StatusCode);
-        if (problem is not null)
+        WriteIfPresent(json, "Owner"u8, entry.Owner ?? entry.Request?.Features.Get<RequestOwner>()?.Name);
+        if (entry.FencingToken is { } token)
         {
-            json.WriteString("Code"u8, problem.Code);
+            json.WriteNumber("FencingToken"u8, token);
         }
-
-        if ((RejectionOf(context, problem) ?? ReasonOf(request)) is { } why)
-        {
-            json.WriteString("Reason"u8, Truncate(why));
-        }
-
-        json.WriteEndObject();
     }
 
-    /// <summary>The reason that the client gave. Configuration writes send it as the "comment" parameter.</summary>
-    private static string? ReasonOf(HttpRequest request) =>
-        request.QueryString.HasValue ? (string?)request.Query["reason"] ?? request.Query["comment"] : null;
+    private static void WriteRequest(Utf8JsonWriter json, HttpContext context, ProblemKind? problem)
+    {
+        if (context.Principal is { } principal)
+        {
+            json.WriteString("Principal"u8, principal);
+            json.WriteString("KeyId"u8, context.Caller?.KeyId);
+        }
 
-    private static ReadOnlySpan<char> Truncate(string text) => text.AsSpan(0, Math.Min(MaxText, text.Length));
+        json.WriteString("Address"u8, CallerAddress.Of(context));
+        json.WriteString("RequestId"u8, context.TraceIdentifier);
+        json.WriteString("Method"u8, context.Request.Method);
+        json.WriteString("Route"u8, RouteOf(context));
+        json.WriteNumber("Status"u8, context.Response.StatusCode);
+        WriteIfPresent(json, "Code"u8, problem?.Code);
+        WriteIfPresent(json, "Reason"u8, ReasonOf(context, problem));
+    }
+
+    private static void WriteIfPresent(Utf8JsonWriter json, ReadOnlySpan<byte> field, string? value)
+    {
+        if (value is not null)
+        {
+            json.WriteString(field, value);
+        }
+    }
 }

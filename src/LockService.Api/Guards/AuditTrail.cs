@@ -27,6 +27,14 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     /// <summary>The maximum per client and second, so that one client cannot crowd out the rejections of others.</summary>
     internal const int MaxRejectionsPerClient = 20;
 
+    /// <summary>
+    /// The maximum number of expiries logged in each <see cref="ExpiryWindow"/>. It covers the locks of one crashed host, but not those of a
+    /// whole fleet that has lost its network.
+    /// </summary>
+    internal const int MaxExpiries = 1000;
+
+    internal static readonly TimeSpan ExpiryWindow = TimeSpan.FromSeconds(10);
+
     /// <summary>The batching interval. If the process is killed, the lines of the last interval are lost.</summary>
     private static readonly TimeSpan s_collecting = TimeSpan.FromMilliseconds(50);
 
@@ -52,6 +60,10 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     private long _second;
     private int _rejections;
 
+    private long _expiryWindowStart;
+    private int _expiries;
+    private long _omittedExpiries;
+
     /// <summary>Applies the rate limit on logged rejections.</summary>
     /// <param name="caller">The rejected client's principal or address.</param>
     /// <returns>Whether the rejection should be logged. If not, it is counted as dropped.</returns>
@@ -75,6 +87,30 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
 
             _rejections++;
             _rejectionsByClient[caller] = earlier + 1;
+            return true;
+        }
+    }
+
+    /// <summary>Applies the rate limit on logged expiries.</summary>
+    /// <returns>Whether the expiry should be logged. If not, it is counted in a warning.</returns>
+    internal bool TryCountExpiry()
+    {
+        lock (_lines)
+        {
+            long now = clock.GetTimestamp();
+            if (clock.GetElapsedTime(_expiryWindowStart, now) >= ExpiryWindow)
+            {
+                (_expiryWindowStart, _expiries) = (now, 0);
+            }
+
+            if (_expiries == MaxExpiries)
+            {
+                _omittedExpiries++;
+                _writing ??= WriteAsync();
+                return false;
+            }
+
+            _expiries++;
             return true;
         }
     }
@@ -133,24 +169,36 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     private void TakeWaiting()
     {
         (long Changes, long Others) dropped;
+        long expiries;
         lock (_lines)
         {
             (_waiting, _written) = (_written, _waiting);
             (dropped, _dropped, _changeBytes) = (_dropped, default, 0);
+            (expiries, _omittedExpiries) = (_omittedExpiries, 0);
         }
 
         if (dropped != default)
         {
-            _written.Write(
-                Encoding.UTF8.GetBytes(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{dropped.Changes}} changes and {{dropped.Others}} other requests were dropped from the audit log, because the log output is too slow or too many requests were rejected"}{{'\n'}}"""
-                    )
-                )
+            Warn(
+                $"{dropped.Changes} changes and {dropped.Others} other requests were dropped from the audit log, because the log output is too slow or too many requests were rejected"
             );
         }
+
+        if (expiries > 0)
+        {
+            Warn($"{expiries} more leases expired, and were omitted from the audit log because too many expired at once");
+        }
     }
+
+    private void Warn(string message) =>
+        _written.Write(
+            Encoding.UTF8.GetBytes(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{message}}"}{{'\n'}}"""
+                )
+            )
+        );
 
     /// <returns>
     /// False if the write failed. It may have been partial, so the caller retries the whole batch after a newline that ends any truncated
@@ -179,7 +227,7 @@ internal sealed class AuditTrail(Action<ReadOnlySpan<byte>> write, object gate, 
     {
         lock (_lines)
         {
-            if (_waiting.WrittenCount == 0 && _dropped == default)
+            if (_waiting.WrittenCount == 0 && _dropped == default && _omittedExpiries == 0)
             {
                 _writing = null;
             }

@@ -33,7 +33,7 @@ internal sealed class GuardOptions : IValidatableObject
     [Range(1, 16_384)]
     public int AuditFileMegabytes { get; set; } = 100;
 
-    /// <summary>Whether reads are audited in addition to changes and rejected requests. Default: false.</summary>
+    /// <summary>Whether reads, and successful requests to renew and release, are audited too. Default: false.</summary>
     public bool AuditReads { get; set; }
 
     internal string[] Hosts => Setting.Split(AllowedHosts);

@@ -41,6 +41,7 @@ internal static class GuardSetup
             (long)OptionsOf(services).AuditFileMegabytes << 20
         ));
         builder.Services.AddSingleton(OpenTrail);
+        builder.Services.AddSingleton<AuditLog>();
         builder.Services.AddCors();
         builder
             .Services.AddOptions<CorsOptions>()

@@ -12,11 +12,21 @@ namespace LockService.Api.Responses;
 /// </remarks>
 internal sealed class BufferedJson(int status, byte[] body) : IResult
 {
-    /// <summary>The endpoint filter that applies <see cref="From"/> to a handler's result.</summary>
+    /// <summary>The endpoint filter that applies <see cref="From"/> to a handler's result, after the audit log has seen its value.</summary>
     internal static async ValueTask<object?> FilterAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
     {
         object? returned = await next(call);
-        return returned is IResult result ? From(result) : returned;
+        if (returned is not IResult result)
+        {
+            return returned;
+        }
+
+        if (AuditedReply.Of(result) is { } reply)
+        {
+            call.HttpContext.Features.Set(reply);
+        }
+
+        return From(result);
     }
 
     /// <summary>Serializes a result that has a value, and returns any other result unchanged.</summary>

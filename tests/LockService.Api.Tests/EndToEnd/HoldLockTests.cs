@@ -129,7 +129,7 @@ public sealed class HoldLockTests() : InProcessClusterTests(1, "--LockService:St
             Cluster
                 .One.AuditTail()
                 .Any(line =>
-                    line.Contains("/release", StringComparison.Ordinal) && line.Contains($"\"{job.Lock}\"", StringComparison.Ordinal)
+                    line.Contains("was released", StringComparison.Ordinal) && line.Contains($"\"{job.Lock}\"", StringComparison.Ordinal)
                 )
         );
         Assert.False((bool)(await Caller.GetAsync($"/v1/locks/{job.Lock}")).Json["held"]!, $"{job.Lock} is still held");

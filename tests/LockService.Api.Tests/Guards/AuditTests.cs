@@ -8,7 +8,7 @@ namespace LockService.Api.Tests.Guards;
 public sealed class AuditTests
 {
     [Fact]
-    public async Task Changes_and_rejections_are_logged_without_secrets_and_reads_are_not()
+    public async Task Changes_and_rejections_are_logged_without_secrets_and_reads_and_renewals_are_not()
     {
         // Without a file the audit log goes to standard output, where the default log level must not turn it off.
         await using StandaloneService service = await StandaloneService.StartAsync(["Logging__LogLevel__Default=Warning"], []);
@@ -23,12 +23,11 @@ public sealed class AuditTests
         (await caller.SendAsync(HttpMethod.Delete, "/v1/counters/hits", null, ("X-Request-Id", "r-1"))).Expect(204);
         (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/report?reason=stuck", null)).Expect(204);
 
-        IReadOnlyList<JsonObject> lines = await LinesAsync(service.Process, 6);
+        IReadOnlyList<JsonObject> lines = await LinesAsync(service.Process, 5);
 
         Assert.Equal(
             [
                 "POST /v1/locks/{name}/acquire report 200",
-                "POST /v1/locks/{name}/renew report 200",
                 "POST /v1/counters/{name}/increment hits 200",
                 "GET /v1/locks/{name} report 403",
                 "DELETE /v1/counters/{name} hits 204",
@@ -39,8 +38,9 @@ public sealed class AuditTests
         Assert.All(lines, line => Assert.Equal("127.0.0.1", (string)line["Address"]!));
         Assert.Equal(
             ("forbidden-origin", "r-1", "stuck"),
-            ((string)lines[3]["Code"]!, (string)lines[4]["RequestId"]!, (string)lines[5]["Reason"]!)
+            ((string)lines[2]["Code"]!, (string)lines[3]["RequestId"]!, (string)lines[4]["Reason"]!)
         );
+        Assert.Contains("127.0.0.1 sent POST /v1/counters/hits/increment, and got 200", service.Process.Log, StringComparison.Ordinal);
         string all = string.Join('\n', service.Process.AuditTail());
         Assert.DoesNotContain(lease[..20], all, StringComparison.Ordinal);
         Assert.DoesNotContain("in-the-body", all, StringComparison.Ordinal);
@@ -65,18 +65,19 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public async Task Reads_are_logged_if_enabled()
+    public async Task Reads_and_renewals_are_logged_if_enabled()
     {
         await using InProcessService service = await InProcessService.StartAsync("AuditReads=true");
         string lease = (await service.Caller.PostAsync("/v1/locks/report/acquire")).Text("leaseId");
         (await service.Caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);
         (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
+        (await service.Caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""")).Expect(200);
 
-        IReadOnlyList<JsonObject> lines = await LinesAsync(service, 3);
+        IReadOnlyList<JsonObject> lines = await LinesAsync(service, 4);
 
         Assert.Equal(
-            ["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}"],
+            ["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}", "/v1/locks/{name}/renew"],
             lines.Select(line => (string)line["Route"]!)
         );
         Assert.DoesNotContain(lease[..20], string.Join('\n', service.AuditTail()), StringComparison.Ordinal);

@@ -63,6 +63,23 @@ public sealed partial class AuditTrailTests
     }
 
     [Fact]
+    public async Task Mass_expiry_is_rate_limited_and_the_rest_is_counted()
+    {
+        using var output = new Output();
+        var clock = new FakeTimeProvider();
+        await using var trail = new AuditTrail(output.Write, new object(), clock);
+
+        Assert.Equal(AuditTrail.MaxExpiries, Enumerable.Range(0, AuditTrail.MaxExpiries + 250).Count(_ => trail.TryCountExpiry()));
+        Assert.True(trail.TryCountRejection("late"));
+
+        clock.Advance(AuditTrail.ExpiryWindow);
+        Assert.True(trail.TryCountExpiry());
+        await Eventually.TrueAsync("the omitted expiries are reported", () =>
+            output.Text.Contains("250 more leases expired", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Failed_write_is_retried_without_losing_lines()
     {
         using var output = new FullDisk();

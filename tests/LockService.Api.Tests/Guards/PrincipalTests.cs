@@ -15,9 +15,10 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
         Caller caller = keys[0].CallerOf(service);
         string lease = (await caller.PostAsync("/v1/locks/a1/acquire")).Expect(200).Text("leaseId");
         (await caller.PostAsync("/v1/leases/release", $$"""{"leaseIds":["{{lease}}"]}""")).Expect(200);
+        (await caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":["{{lease}}"]}""")).Expect(200);
         (await caller.PostAsync("/v1/locks/b1/acquire")).Expect(403);
 
-        await Eventually.TrueAsync("all requests are in the audit log", () => Lines().Count == 3);
+        await Eventually.TrueAsync("the grant, the late renewal and the rejection are in the audit log", () => Lines().Count == 3);
 
         Assert.Equal(
             ["a1 200", "a1 200", "b1 403"],
@@ -32,8 +33,8 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
     [Theory]
     [InlineData("locks", "acquire", """{"owner":"billing-7"}""", "billing-7")]
     [InlineData("elections", "campaign", """{"candidate":"node-3"}""", "node-3")]
-    [InlineData("locks", "acquire", "{}", null)]
-    public async Task Audit_log_has_the_owner_and_a_name_with_spaces_and_quotes(string kind, string verb, string body, string? owner)
+    [InlineData("locks", "acquire", "{}", "127.0.0.1")]
+    public async Task Audit_log_has_the_owner_and_a_name_with_spaces_and_quotes(string kind, string verb, string body, string owner)
     {
         string team = $"{Guid.NewGuid():n}";
         string name = $"{team} \"night\" shift\\\U0001F600";

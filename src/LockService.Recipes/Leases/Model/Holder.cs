@@ -24,6 +24,12 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     public long Token { get; init; }
 
     /// <summary>
+    /// The wall-clock time of the grant in Unix milliseconds; 0 for a delay. Only for the log: any instance can end the lease, and does so
+    /// without reading its znode.
+    /// </summary>
+    public long SinceMs { get; init; }
+
+    /// <summary>
     /// The lease's TTL, or the length of a delay, in milliseconds. It is used only if the znode is lost: the
     /// delay that replaces it must not end before the lease could have (<see cref="ToReplacement"/>).
     /// </summary>
@@ -67,7 +73,7 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
 
     /// <summary>The approximate size in the queue's znode.</summary>
     [JsonIgnore]
-    internal int Bytes => (MinHoldMs > 0 || DelayMs > 0 ? 170 : 100) + StoredJson.SizeOf(Owner);
+    internal int Bytes => (MinHoldMs > 0 || DelayMs > 0 ? 195 : 125) + StoredJson.SizeOf(Owner);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 

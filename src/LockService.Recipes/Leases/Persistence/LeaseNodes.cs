@@ -1,3 +1,4 @@
+using LockService.Recipes.Auditing;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
@@ -22,6 +23,7 @@ internal sealed class LeaseNodes(
     LeaseObserver observer,
     ConflictFindings findings,
     LeaseMetrics metrics,
+    AuditEvents audit,
     Lazy<WaiterRecovery> recovery,
     InstanceLifetime lifetime,
     CoordinationOptions options
@@ -139,6 +141,7 @@ internal sealed class LeaseNodes(
                 if (!holder.IsDelay)
                 {
                     metrics.Ended(path, end, held);
+                    audit.Report(Describe(LeaseResource.At(path), holder, end));
                 }
             }
         }
@@ -192,6 +195,24 @@ internal sealed class LeaseNodes(
             // This write reached its limit on grants, pauses or deleted pages, so another write must continue.
             recovery.Value.RecoverInBackground(LeaseResource.At(path));
         }
+    }
+
+    private static EndedLease Describe(LeaseResource resource, Holder holder, LeaseEnd end)
+    {
+        LeaseEnding ending = end.Reason switch
+        {
+            LockEventType.Expired => LeaseEnding.Expired,
+            LockEventType.Revoked => LeaseEnding.Revoked,
+            _ => LeaseEnding.Released,
+        };
+        return new EndedLease(
+            resource.Kind.Folder,
+            resource.Name,
+            holder.Owner,
+            holder.Token,
+            ending,
+            DateTimeOffset.FromUnixTimeMilliseconds(holder.SinceMs)
+        );
     }
 
     /// <summary>

@@ -204,6 +204,7 @@ internal sealed class LeasePolicy(
         return holder with
         {
             HeldFrom = grant.Lease.MinHoldMs > 0 ? sharedNow : holder.HeldFrom,
+            SinceMs = now.ToUnixTimeMilliseconds(),
             Grant = grant with { Lease = lease, SentAt = clock.GetTimestamp() },
         };
     }

@@ -1,3 +1,4 @@
+using LockService.Recipes.Auditing;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Telemetry;
@@ -13,7 +14,14 @@ namespace LockService.Recipes.Queues.Transitions;
 /// marker, an empty znode in the folder of its state. The other is the znode that blocks the message's group
 /// (<see cref="QueueTree.Group"/>). Thread-safe.
 /// </remarks>
-internal sealed class TransitionWriter(QueueWriter writer, QueueStore store, LeaseTimers leases, QueueInboxes inboxes, QueueMetrics metrics)
+internal sealed class TransitionWriter(
+    QueueWriter writer,
+    QueueStore store,
+    LeaseTimers leases,
+    QueueInboxes inboxes,
+    QueueMetrics metrics,
+    AuditEvents audit
+)
 {
     /// <summary>
     /// The maximum number of transitions in one bulk write. At four operations each, the write fits into one commit batch.
@@ -74,6 +82,13 @@ internal sealed class TransitionWriter(QueueWriter writer, QueueStore store, Lea
             if (transition.To?.State == DeliveryState.Returned)
             {
                 ready.Add(new ReadyMessage(transition.Name, transition.After));
+            }
+
+            if (transition is { Before.Record.State: DeliveryState.Leased, To: { State: DeliveryState.Dead } dead })
+            {
+                PastDelivery? last = dead.Deliveries?.LastOrDefault();
+                string id = DeliveryId.MessageId(tree.Incarnation, transition.Name);
+                audit.Report(new DeadLetter(tree.Name, id, dead.DeliveryCount, last?.Owner, last?.Ended == DeliveryEnd.Nacked));
             }
 
             if (transition.FreesGroup)
