@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Telemetry;
 
@@ -19,7 +20,7 @@ internal sealed class LeaseMetrics
     private readonly Histogram<double> _held;
     private readonly Dictionary<string, KindCounts> _kinds;
 
-    public LeaseMetrics(Meter meter, CoordinationOptions options)
+    public LeaseMetrics(Meter meter, LocalWaiters waiters, CoordinationOptions options, TimeProvider clock)
     {
         _root = options.Root;
         _kinds = LeaseKind.All.ToDictionary(kind => kind.Folder, kind => new KindCounts(kind, new NameLabels(options, kind.Folder)));
@@ -39,6 +40,14 @@ internal sealed class LeaseMetrics
             "Hold time of the leases that this instance tracked and ended, by kind",
             null,
             new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 30, 60, 300, 1_800, 7_200] }
+        );
+
+        // The histogram records a wait only when it ends, so it never shows the clients behind a stuck holder.
+        meter.CreateObservableGauge(
+            "lockservice.leases.longest_wait",
+            () => MeasureLongestWaits(series, waiters.All, clock.GetUtcNow()),
+            "s",
+            "The longest wait that is in progress at this instance, by kind"
         );
 
         // These counters are observable, so that each series is exported as 0 from the start. An ordinary counter's series first appears
@@ -99,6 +108,21 @@ internal sealed class LeaseMetrics
     /// <summary>Records that lost znodes of the resource with the given path were replaced.</summary>
     internal void Repaired(string resource, int count) =>
         Interlocked.Add(ref _kinds[LeaseResource.NameOf(LeaseResource.PathOf(resource))].Repaired, count);
+
+    private IEnumerable<Measurement<double>> MeasureLongestWaits(KindCounts[] series, IEnumerable<LocalWaiter> waiters, DateTimeOffset now)
+    {
+        Dictionary<KindCounts, double> longest = series.ToDictionary(kind => kind, _ => 0.0);
+        foreach (LocalWaiter waiter in waiters)
+        {
+            if (waiter is { Lease: null, Queued: { } queued })
+            {
+                KindCounts kind = KindOf(waiter.Request.Resource.Path);
+                longest[kind] = Math.Max(longest[kind], (now - queued.Lease.Since).TotalSeconds);
+            }
+        }
+
+        return longest.Select(kind => new Measurement<double>(kind.Value, kind.Key.Tags));
+    }
 
     /// <summary>Selects the series for a path of the form <c>root/folder/name</c>.</summary>
     private KindCounts KindOf(string directory)

@@ -27,6 +27,9 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     /// <summary>A state of the queue that shows that the request's job has already run, or null (<see cref="LeaseDocument.HasRunFor"/>).</summary>
     internal LeaseDocument? AfterRun => _afterRun;
 
+    /// <summary>The request's entry as it joined the queue, with the arrival time of its first attempt; null if it has not joined.</summary>
+    internal Waiter? Queued { get; set; }
+
     internal bool IsDropped => Has(WaiterNotification.Dropped);
 
     /// <summary>Whether the request has ended or is about to, so that it must not be granted a lease any more.</summary>
@@ -118,6 +121,8 @@ internal sealed class LocalWaiters(CoordinationOptions options)
 
     /// <summary>Limits the requests that wait at this instance.</summary>
     internal WaiterLimit Limit { get; } = new(options.MaxWaiters);
+
+    internal IEnumerable<LocalWaiter> All => _byNode.Values;
 
     internal LocalWaiter? Find(string node) => _byNode.GetValueOrDefault(node);
 

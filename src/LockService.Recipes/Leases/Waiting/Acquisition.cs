@@ -313,6 +313,7 @@ internal sealed class Acquisition(
             withdrawal: withdrawal
         );
         _blocking = change.Before;
+        _waiter.Queued = change.After.WaiterOf(request.Node);
         return HasLease(change.After) ? WaiterEvent.Granted : outcome;
     }
 

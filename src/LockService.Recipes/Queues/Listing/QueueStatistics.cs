@@ -12,6 +12,9 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
 {
     private volatile Finding[] _last = [];
 
+    /// <summary>The queues that had ready messages but no leased ones at the last sweep, by name. Only the sweep uses it.</summary>
+    private Dictionary<string, Stall> _stalls = [];
+
     /// <summary>
     /// One total for each configured label (see <see cref="NameLabels"/>), and one for all queues without a label. Empty if this instance
     /// has not counted within the last three sweep intervals.
@@ -24,6 +27,7 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
         Dictionary<string, Finding> findings = labels
             .All.Prepend("")
             .ToDictionary(label => label, label => new Finding(label, clock.GetTimestamp()));
+        var stalls = new Dictionary<string, Stall>();
         string? after = "";
         while (after is not null)
         {
@@ -44,12 +48,37 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
                         .Select(queue => queue.OldestAge ?? TimeSpan.Zero)
                         .Append(found.Oldest)
                         .Max(),
+                    Stalled = queues.Select(queue => TrackStall(queue, stalls)).Append(found.Stalled).Max(),
                 };
             }
         }
 
         _last = [.. findings.Values];
+        _stalls = stalls;
     }
+
+    /// <summary>
+    /// Returns for how long a queue has had ready messages but no consumer, and adds it to <paramref name="stalls"/> if that is so now. The
+    /// time of the last dequeue is not stored, because that would cost every dequeue a write. So consumers are inferred from consecutive
+    /// sweeps: a message is leased, the backlog has shrunk, or the oldest message is younger than the supposed stall.
+    /// </summary>
+    private TimeSpan TrackStall(QueueState queue, Dictionary<string, Stall> stalls)
+    {
+        if (queue is not { Ready: > 0, Leased: 0, OldestAge: { } oldest })
+        {
+            return TimeSpan.Zero;
+        }
+
+        long now = clock.GetTimestamp();
+        long since = _stalls.TryGetValue(queue.Name, out Stall before) && queue.Ready >= before.Ready ? before.Since : now;
+        stalls[queue.Name] = new Stall(since, queue.Ready);
+        TimeSpan observed = clock.GetElapsedTime(since, now);
+        return observed < oldest ? observed : oldest;
+    }
+
+    /// <param name="Since">The monotonic timestamp of the first sweep that saw no sign of a consumer.</param>
+    /// <param name="Ready">The number of ready messages at the last sweep.</param>
+    private readonly record struct Stall(long Since, long Ready);
 
     /// <param name="Label">The metric label of the queues that were counted; empty for the unlabelled queues.</param>
     /// <param name="CountedAt">When the queues were counted, as a monotonic timestamp.</param>
@@ -66,5 +95,8 @@ internal sealed class QueueStatistics(QueueListing listing, CoordinationOptions 
 
         /// <summary>The age of the oldest message among the queues that have ready messages.</summary>
         internal TimeSpan Oldest { get; init; }
+
+        /// <summary>The longest time for which one of the queues has had ready messages but no consumer.</summary>
+        internal TimeSpan Stalled { get; init; }
     }
 }
