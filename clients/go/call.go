@@ -66,7 +66,7 @@ func leaseRequest(path string, body Object, wait time.Duration) call {
 	return call{method: http.MethodPost, path: path, body: body, wait: wait, needsKey: true, isDuplicateHarmless: true}
 }
 
-// endLease returns a release, a resignation, an ack or a nack.
+// endLease returns a release, an ack or a nack.
 func endLease(path string, body Object) call {
 	return call{method: http.MethodPost, path: path, body: body, endsLease: true, retryTooMany: true}
 }

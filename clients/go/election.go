@@ -33,7 +33,7 @@ type ElectionOptions struct {
 }
 
 // Campaign waits until this client is the leader or the context ends, and retries through outages. The lease's fencing token is the
-// term. It fails with [ErrNotElected] if the Wait option elapses.
+// term, and releasing the lease resigns. It fails with [ErrNotElected] if the Wait option elapses.
 func (e *Election) Campaign(ctx context.Context, options ...*ElectionOptions) (*Lease, error) {
 	o := optionsOf(options)
 	return e.campaign(ctx, o, orDefault(o.Wait, Forever))
@@ -89,11 +89,6 @@ func (e *Election) campaign(ctx context.Context, o ElectionOptions, wait time.Du
 func (e *Election) Proclaim(ctx context.Context, leadership *Lease, value any) error {
 	_, err := e.client.leases.sendAsHolder(ctx, leadership, e.post("proclaim", Object{"value": value}, 0))
 	return err
-}
-
-// Resign gives up leadership, as [Lease.Release] does, but returns an error unless the service confirms it.
-func (e *Election) Resign(ctx context.Context, leadership *Lease) error {
-	return e.client.leases.releaseWith(ctx, leadership, endLease(e.path("resign"), Object{}))
 }
 
 // Get returns the leader and the candidates.

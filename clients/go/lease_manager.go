@@ -142,7 +142,7 @@ func releaseFailed(ctx context.Context, err error, leases ...*Lease) {
 	}
 }
 
-// forget stops renewing a lease that its holder has ended with another request, such as a resignation or a transaction.
+// forget stops renewing a lease that its holder has ended with another request, such as a transaction.
 func (m *leaseManager) forget(lease *Lease) {
 	m.renewer.remove(lease)
 	lease.beginRelease(ErrReleased)

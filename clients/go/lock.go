@@ -92,8 +92,13 @@ func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (
 }
 
 // Reopen releases the lock and cancels the rest of its MinHold, for example because the job failed and another client should retry it.
+// If it fails, the lease is left to expire, which has the same effect.
 func (l *Lock) Reopen(ctx context.Context, lease *Lease) error {
-	return l.client.leases.releaseWith(ctx, lease, endLease(l.path("release"), Object{"reopen": true}))
+	err := l.client.leases.releaseWith(ctx, lease, endLease(l.path("release"), Object{"reopen": true}))
+	// An ordinary release, as in a deferred call, would count the job as done.
+	l.client.leases.renewer.remove(lease)
+	lease.beginRelease(ErrReleased)
+	return err
 }
 
 // Get returns the lock's holders and waiters.

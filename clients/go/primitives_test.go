@@ -45,7 +45,7 @@ func TestLeaderAndItsValueAreVisible(t *testing.T) {
 	if leaders := must(client.Elections(ctx, "scheduler"))(t); len(leaders) != 1 || string(leaders[0].Leader.Value) != `"http://a"` {
 		t.Errorf("%+v", leaders)
 	}
-	if err := election.Resign(ctx, leadership); err != nil || leadership.Check() == nil {
+	if err := leadership.Release(); err != nil || must(election.Get(ctx))(t).Leader != nil {
 		t.Errorf("Still the leader: %v", err)
 	}
 }

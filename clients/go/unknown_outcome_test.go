@@ -42,6 +42,9 @@ func scriptedClient(t *testing.T, retryTimeout time.Duration, script ...scripted
 	var attempts, elapsed atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.ReadAll(r.Body)
+		if strings.HasSuffix(r.URL.Path, "/revoked") {
+			return
+		}
 		next := scriptedAttempt{0, succeed}
 		if i := int(attempts.Add(1)); i <= len(script) {
 			next = script[i-1]
@@ -104,4 +107,22 @@ func TestTimeoutNearDeadlineDoesNotHideErrorOfService(t *testing.T) {
 	if problem := new(Error); !errors.As(err, &problem) || problem.Code != "store-unavailable" {
 		t.Error(err)
 	}
+}
+
+func TestLockThatCouldNotBeReopenedIsNotReleasedNormally(t *testing.T) {
+	t.Parallel()
+	reject := func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Retry-After", "3600")
+		reportOutage(w, r)
+	}
+	unexpected := func(_ http.ResponseWriter, r *http.Request) { t.Errorf("The client sent %s.", r.URL.Path) }
+	lock := scriptedClient(t, time.Minute, scriptedAttempt{0, succeed}, scriptedAttempt{0, reject}, scriptedAttempt{0, unexpected}).Lock("n")
+	lease, err := lock.TryAcquire(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := lock.Reopen(context.Background(), lease); !errors.Is(err, ErrUnavailable) {
+		t.Error(err)
+	}
+	_ = lease.Release()
 }

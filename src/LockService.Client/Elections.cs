@@ -233,13 +233,4 @@ public class LeadershipHandle : LeaseHandle
             throw new LeaseLostException();
         }
     }
-
-    /// <summary>
-    /// Resigns, as disposing the handle does, but reports a failure. If the call is cancelled or its outcome is unknown, the leadership
-    /// counts as lost.
-    /// </summary>
-    /// <exception cref="LeaseLostException">This process was no longer the leader.</exception>
-    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    public virtual Task ResignAsync(CancellationToken cancellationToken = default) =>
-        ReleaseWithAsync(Call.EndLease($"{_path}/resign", new ReleaseRequest { LeaseId = LeaseId }), cancellationToken);
 }

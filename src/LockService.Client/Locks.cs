@@ -184,12 +184,21 @@ public class LockHandle : LeaseHandle
     public string Name { get; }
 
     /// <summary>
-    /// Releases the lock and ends its <see cref="LockOptions.MinHold"/>, so that another client can acquire it immediately. If the service
-    /// is unavailable, the lease expires, which has the same effect.
+    /// Releases the lock and ends its <see cref="LockOptions.MinHold"/>, so that another client can run the job immediately. If this call
+    /// fails, the lease is left to expire, which has the same effect.
     /// </summary>
-    public virtual Task ReopenAsync()
+    /// <exception cref="LeaseLostException">The lease had already ended.</exception>
+    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
+    public virtual async Task ReopenAsync(CancellationToken cancellationToken = default)
     {
-        Forget();
-        return Leases.ReopenAsync(Name, Lease);
+        try
+        {
+            await ReleaseWithAsync(LeaseService.ReopenCall(Name, Lease), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            // An ordinary release at disposal would count the job as done.
+            Forget();
+        }
     }
 }

@@ -44,7 +44,7 @@ public sealed class ResourceTests(ServiceFixture service) : IClassFixture<Servic
 
         await lead!.ProclaimAsync(new JsonText("{\"port\":7001}"u8.ToArray()));
         ElectionReply seen = await _client.Elections.GetAsync("chief");
-        await lead.ResignAsync();
+        await lead.DisposeAsync();
 
         await using LeadershipHandle? next = await Eventually.CompletesAsync("b leads", second);
         Assert.Equal("{\"port\":7001}", seen.Leader!.Value.ToString());

@@ -79,7 +79,8 @@ internal sealed class OncePerPeriod
                 TimeSpan remainingHold = _options.MinHold - TimeProvider.System.GetElapsedTime(acquiredAt);
                 if (!isPeriodUsed)
                 {
-                    await held.ReopenAsync();
+                    held.Forget();
+                    await context.Client.Leases.ReopenAsync(_name, held.Lease);
                 }
                 else if (remainingHold < PollsToNotice * _pollInterval)
                 {

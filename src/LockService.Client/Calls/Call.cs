@@ -55,7 +55,7 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>Creates a POST that is safe to apply twice, and so has no idempotency key.</summary>
     internal static Call Idempotent<T>(string path, T body) => Post(path, body) with { Key = null };
 
-    /// <summary>Creates a release, a resignation, an ack or a nack.</summary>
+    /// <summary>Creates a release, an ack or a nack.</summary>
     internal static Call EndLease<T>(string path, T body) => Idempotent(path, body) with { EndsLease = true };
 
     /// <param name="instance">The base URL.</param>

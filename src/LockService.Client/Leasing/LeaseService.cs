@@ -199,16 +199,15 @@ internal sealed partial class LeaseService : IAsyncDisposable
         ReleaseInBackground(() => ReleaseAsync(lease));
     }
 
-    /// <summary>Releases a lock and ends its minimum hold. An expiry has the same effect.</summary>
+    /// <summary>Releases a lock and ends its minimum hold. If the service is unavailable, the lease expires, which has the same effect.</summary>
     internal async Task ReopenAsync(string name, Lease lease)
     {
         Forget(lease);
-        await ReleaseAsync(
-                [lease],
-                Call.EndLease($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true })
-            )
-            .ConfigureAwait(false);
+        await ReleaseAsync([lease], ReopenCall(name, lease)).ConfigureAwait(false);
     }
+
+    internal static Call ReopenCall(string name, Lease lease) =>
+        Call.EndLease($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true });
 
     /// <summary>Stops renewing a lease that another request has ended.</summary>
     internal void Forget(Lease lease)

@@ -12,15 +12,29 @@ namespace LockService.Client.Tests.Leasing;
 public sealed class ReleaseTests
 {
     [Fact]
-    public async Task Resignation_of_a_deposed_leader_signals_the_loss()
+    public async Task Reopening_a_revoked_lock_signals_the_loss()
     {
         using FakeService service = RespondWith(Grant(), FakeService.Error(HttpStatusCode.Gone, ErrorCodes.LeaseLost));
         await using LockServiceClient client = service.NewClient();
-        await using LeadershipHandle leadership = await client.Elections.CampaignAsync("a");
+        await using LockHandle held = await client.Locks.AcquireAsync("a");
 
-        await Assert.ThrowsAsync<LeaseLostException>(() => leadership.ResignAsync());
+        await Assert.ThrowsAsync<LeaseLostException>(() => held.ReopenAsync());
 
-        Assert.True(leadership.Lost.IsCancellationRequested);
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Lock_that_could_not_be_reopened_is_not_released_normally()
+    {
+        HttpResponseMessage outage = FakeService.Error(HttpStatusCode.ServiceUnavailable, ErrorCodes.StoreUnavailable, 3_600_000);
+        using FakeService service = RespondWith(Grant(), outage, new HttpResponseMessage());
+        await using LockServiceClient client = service.NewClient();
+        LockHandle held = await client.Locks.AcquireAsync("a");
+        await Assert.ThrowsAsync<LockServiceException>(() => held.ReopenAsync());
+
+        await held.DisposeAsync();
+
+        Assert.DoesNotContain(service.Addresses, address => address.AbsolutePath == "/v1/leases/release");
     }
 
     [Fact]

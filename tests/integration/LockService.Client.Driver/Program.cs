@@ -98,8 +98,8 @@ async Task<JsonObject> RunStepAsync(JsonObject step, string name, CancellationTo
         case "release":
             await held[name].DisposeAsync();
             return [];
-        case "resign":
-            await ((LeadershipHandle)held[name]).ResignAsync(stop);
+        case "reopen":
+            await ((LockHandle)held[name]).ReopenAsync(stop);
             return [];
         case "transact":
             var transaction = new TransactionRequest { Then = [new() { Release = new() { LeaseId = held[name].LeaseId } }] };

@@ -97,8 +97,8 @@ func (s step) run(ctx context.Context) (result any, err error) {
 	case "release":
 		// The only errors say that the lease had already ended, which the step "lease" reports.
 		_ = leases[s.Name].Release()
-	case "resign":
-		err = client.Election(s.Name).Resign(ctx, leases[s.Name])
+	case "reopen":
+		err = client.Lock(s.Name).Reopen(ctx, leases[s.Name])
 	case "transact":
 		return client.Transact(ctx, Transaction{Then: []Object{{"release": Object{"leaseId": leases[s.Name].ID()}}}})
 	case "increment":

@@ -81,7 +81,7 @@ final class Call {
         return call;
     }
 
-    /** Creates a release, a resignation, an ack or a nack. */
+    /** Creates a release, an ack or a nack. */
     static Call endLease(String path, Fields fields) {
         Call call = idempotent(path, fields).cleanup();
         call.endsLease = true;

@@ -93,15 +93,6 @@ public final class Election extends Resource {
         Requester.unchecked(() -> leadership.sendAsHolder(call));
     }
 
-    /**
-     * Gives up leadership, as {@link Lease#release} does, but throws unless the service confirms it.
-     *
-     * @throws LeaseLostException if this client was no longer the leader
-     */
-    public void resign(Lease leadership) {
-        leadership.releaseWith(Call.endLease(path + "/resign", leadership.withId(Fields.NONE)));
-    }
-
     /** Returns the leader and the candidates. */
     public State get() {
         return requester.send(read()).as(State.class);

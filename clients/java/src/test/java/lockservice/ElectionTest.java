@@ -97,7 +97,7 @@ class ElectionTest extends TestService {
         CompletableFuture<Lease> successor = other.election(name).campaignAsync();
         eventually(() -> election.get().candidates().contains("bob"));
 
-        election.resign(leadership);
+        leadership.close();
 
         assertEquals(successor.get().fencingToken(), election.getAfter(leadership.fencingToken(), LONG).leader().term());
     }
