@@ -39,7 +39,7 @@ public partial class Elections
         string name,
         CampaignOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => (await CampaignAsync(name, options ?? new CampaignOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
+    ) => (await CampaignAsync(name, options ?? new CampaignOptions(), isTry: false, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Becomes the leader, or returns null if another candidate is still the leader after <see cref="LeaseOptions.Wait"/>.</summary>
     /// <param name="name">The election's name.</param>
@@ -50,7 +50,7 @@ public partial class Elections
         string name,
         CampaignOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => CampaignAsync(name, options ?? new CampaignOptions(), ElectionErrorCodes.NotElected, cancellationToken);
+    ) => CampaignAsync(name, options ?? new CampaignOptions(), isTry: true, cancellationToken);
 
     /// <summary>
     /// Campaigns, runs a function while this process is the leader, and campaigns again whenever leadership is lost. Outages are retried
@@ -155,7 +155,7 @@ public partial class Elections
     private async Task<LeadershipHandle?> CampaignAsync(
         string name,
         CampaignOptions options,
-        string? timeoutCode,
+        bool isTry,
         CancellationToken cancellationToken
     )
     {
@@ -172,7 +172,7 @@ public partial class Elections
                 $"{ResourcePath.Of("elections", name)}/campaign",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                timeoutCode,
+                isTry,
                 options,
                 cancellationToken
             )

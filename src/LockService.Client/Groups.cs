@@ -46,7 +46,7 @@ public class Groups
                 $"{ResourcePath.Of("groups", name)}/join",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                null,
+                isTry: false,
                 options,
                 cancellationToken
             )

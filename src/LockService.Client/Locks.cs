@@ -25,22 +25,26 @@ public class Locks
     /// </summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">
-    /// The lock was still held when the wait ended (<see cref="LockHeldProblem"/>), or the request failed.
+    /// The lock was still held when the wait ended (<see cref="LockHeldProblem"/>), the request has a
+    /// <see cref="LockOptions.MinHold"/> and another client has run the job (<see cref="AlreadyRanProblem"/>), or the request failed.
     /// </exception>
     public virtual async Task<LockHandle> AcquireAsync(
         string name,
         LockOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => (await AcquireAsync(name, options ?? new LockOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
+    ) => (await AcquireAsync(name, options ?? new LockOptions(), isTry: false, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Acquires a lock, or returns null if it is still held after <see cref="LeaseOptions.Wait"/> (by default 0).</summary>
+    /// <summary>
+    /// Acquires a lock, or returns null if it is still held after <see cref="LeaseOptions.Wait"/> (by default 0), or if another client has run
+    /// the job (see <see cref="LockOptions.MinHold"/>).
+    /// </summary>
     /// <returns>The held lock, which is renewed in the background. Dispose it to release the lock.</returns>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
     public virtual Task<LockHandle?> TryAcquireAsync(
         string name,
         LockOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => AcquireAsync(name, options ?? new LockOptions(), LockErrorCodes.Held, cancellationToken);
+    ) => AcquireAsync(name, options ?? new LockOptions(), isTry: true, cancellationToken);
 
     /// <summary>Acquires a lock, runs a function while holding it, and releases it, however the function ends.</summary>
     /// <typeparam name="T">The function's result.</typeparam>
@@ -116,7 +120,7 @@ public class Locks
         CancellationToken cancellationToken = default
     ) => _events.WatchAsync<LockReply, LockEventReply>($"{ResourcePath.Of("locks", name)}/events", cancellationToken);
 
-    private async Task<LockHandle?> AcquireAsync(string name, LockOptions options, string? timeoutCode, CancellationToken cancellationToken)
+    private async Task<LockHandle?> AcquireAsync(string name, LockOptions options, bool isTry, CancellationToken cancellationToken)
     {
         AcquireRequest Request(long waitMs) =>
             new()
@@ -135,7 +139,7 @@ public class Locks
                 $"{ResourcePath.Of("locks", name)}/acquire",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                timeoutCode,
+                isTry,
                 options,
                 cancellationToken,
                 options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null
@@ -162,7 +166,8 @@ public sealed record LockOptions : LeaseOptions
 
     /// <summary>
     /// How long after the grant the lock stays unavailable to other clients, even once it is released. <see cref="LockHandle.ReopenAsync"/>
-    /// ends this early. Default 0, range 0 to 31 days.
+    /// ends this early. A request with a minimum hold waits only for a run that is still in progress: once that holder releases the lock
+    /// normally, the request fails with <see cref="AlreadyRanProblem"/>. Default 0, range 0 to 31 days.
     /// </summary>
     public TimeSpan MinHold { get; init; }
 }

@@ -50,7 +50,7 @@ public class Once
             };
         Granted<OnceReply> granted = (
             await _leases
-                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, timeoutCode: null, options, cancellationToken, ReleaseAsync)
+                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, isTry: false, options, cancellationToken, ReleaseAsync)
                 .ConfigureAwait(false)
         )!;
         if (granted.Reply.Role == OnceRole.Reader)

@@ -31,7 +31,7 @@ public class Semaphores
         string name,
         PermitOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => (await AcquireAsync(name, options ?? new PermitOptions(), timeoutCode: null, cancellationToken).ConfigureAwait(false))!;
+    ) => (await AcquireAsync(name, options ?? new PermitOptions(), isTry: false, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Acquires permits atomically, or returns null if too few are free after <see cref="LeaseOptions.Wait"/>.</summary>
     /// <returns>The held permits. Dispose the handle to release them.</returns>
@@ -42,7 +42,7 @@ public class Semaphores
         string name,
         PermitOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellationToken);
+    ) => AcquireAsync(name, options ?? new PermitOptions(), isTry: true, cancellationToken);
 
     /// <summary>Sets a semaphore's limit. Current holders keep their permits.</summary>
     public virtual async Task<SemaphoreReply> SetAsync(
@@ -96,12 +96,7 @@ public class Semaphores
         CancellationToken cancellationToken = default
     ) => _events.WatchAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellationToken);
 
-    private async Task<PermitHandle?> AcquireAsync(
-        string name,
-        PermitOptions options,
-        string? timeoutCode,
-        CancellationToken cancellationToken
-    )
+    private async Task<PermitHandle?> AcquireAsync(string name, PermitOptions options, bool isTry, CancellationToken cancellationToken)
     {
         AcquirePermitsRequest Request(long waitMs) =>
             new()
@@ -118,7 +113,7 @@ public class Semaphores
                 $"{ResourcePath.Of("semaphores", name)}/acquire",
                 Request,
                 reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                timeoutCode,
+                isTry,
                 options,
                 cancellationToken
             )

@@ -26,6 +26,9 @@ internal sealed class CliCommand(string name, string description, params string[
     /// <summary>Sets an action that changes something, and succeeds unless it throws.</summary>
     internal CliCommand Writes(Func<CommandContext, Task> action) => WithAction(Succeeding(action), s_writeRetryTimeout);
 
+    /// <summary>Sets an action that only reads, and returns an exit code.</summary>
+    internal CliCommand Reads(Func<CommandContext, Task<int>> action) => WithAction(action, s_readRetryTimeout);
+
     /// <summary>Sets an action that only reads, and succeeds unless it throws.</summary>
     internal CliCommand Reads(Func<CommandContext, Task> action) => WithAction(Succeeding(action), s_readRetryTimeout);
 

@@ -66,7 +66,7 @@ internal static class LockCommand
                     PathOf(context, "acquire"),
                     Request,
                     reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-                    timeoutCode: null,
+                    isTry: false,
                     new LockOptions { Ttl = context.Get(CommonOptions.Ttl).Time, Wait = context.Get(wait).Time },
                     signals.Stop
                 );

@@ -71,6 +71,6 @@ internal static class RunCommand
             throw new ArgumentException("--once-per cannot be combined with --shared.");
         }
 
-        return new OncePerPeriod(name, period, options).RunAsync(context, context.Get(s_countFailures));
+        return OncePerPeriod.RunAsync(context, name, period, options, context.Get(s_countFailures));
     }
 }

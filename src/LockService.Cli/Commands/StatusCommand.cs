@@ -10,20 +10,49 @@ internal static class StatusCommand
     internal static Command Create() =>
         new CliCommand(
             "status",
-            "Show the service's version and store connection.",
+            "Show the state of the service and of each ZooKeeper server. Exits with 125 unless the instance is ready.",
             "lockctl status --url https://locks.example.com"
-        ).Reads(async context =>
+        ).Reads(RunAsync);
+
+    private static async Task<int> RunAsync(CommandContext context)
+    {
+        StatusReply status = await context.Client.Calls.ReadAsync<StatusReply>("/v1/status", default);
+        await context.PrintTableAsync(
+            [Row.Of(status, status.Version, status.InstanceId, StateOf(status), status.ZooKeeper.Server ?? "")],
+            ["version", "instance", "state", "store"]
+        );
+        if (!context.IsJson && status.ZooKeeper.Ensemble.Count > 0)
         {
-            StatusReply status = await context.Client.Calls.ReadAsync<StatusReply>("/v1/status", default);
-            string state = status switch
-            {
-                { Draining: true } => "draining",
-                { DiskFull: true } => "disk full",
-                _ => status.ZooKeeper.State,
-            };
+            Console.WriteLine();
             await context.PrintTableAsync(
-                [Row.Of(status, status.Version, status.InstanceId, state, status.ZooKeeper.Server ?? "")],
-                ["version", "instance", "state", "store"]
+                status.ZooKeeper.Ensemble.Select(server => new Row("", [server.Address, server.State])),
+                ["zookeeper server", "state"]
             );
-        });
+        }
+
+        if (status.Ready)
+        {
+            return 0;
+        }
+
+        ErrorOutput.Write($"the instance is not ready: {CauseOf(status)}.");
+        return ExitCodes.Failed;
+    }
+
+    private static string StateOf(StatusReply status) =>
+        status switch
+        {
+            { Draining: true } => "draining",
+            { Ready: false } => "not ready",
+            { DiskFull: true } => "disk full",
+            _ => "ready",
+        };
+
+    private static string CauseOf(StatusReply status) =>
+        status switch
+        {
+            { Draining: true } => "it is shutting down",
+            { ZooKeeper.State: "connected" } => "its store does not commit writes in time",
+            _ => "it is not connected to ZooKeeper",
+        };
 }

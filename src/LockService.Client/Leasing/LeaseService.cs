@@ -49,7 +49,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <param name="path">The path of the acquire operation.</param>
     /// <param name="request">Creates the request body for a wait in milliseconds.</param>
     /// <param name="terms">Extracts the lease from the response.</param>
-    /// <param name="timeoutCode">The error code for which to return null; null to throw on every error.</param>
+    /// <param name="isTry">Whether to return null instead of throwing if the resource is taken.</param>
     /// <param name="options">The wait and the TTL.</param>
     /// <param name="cancellationToken">Leaves the queue. A grant that races with the cancellation is released.</param>
     /// <param name="release">Releases an unused lease; null for an ordinary release.</param>
@@ -58,7 +58,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         string path,
         Func<long, TRequest> request,
         Func<TReply, LeaseTerms> terms,
-        string? timeoutCode,
+        bool isTry,
         LeaseOptions options,
         CancellationToken cancellationToken,
         Func<Lease, Task>? release = null
@@ -73,15 +73,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         long start = _clock.GetTimestamp();
         try
         {
-            Granted<TReply>? granted = await RequestAsync(
-                    path,
-                    request,
-                    terms,
-                    timeoutCode,
-                    options,
-                    release ?? ReleaseAsync,
-                    cancellationToken
-                )
+            Granted<TReply>? granted = await RequestAsync(path, request, terms, isTry, options, release ?? ReleaseAsync, cancellationToken)
                 .ConfigureAwait(false);
             outcome = granted is null ? "timeout" : "granted";
 
@@ -98,7 +90,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             outcome = "cancelled";
             throw;
         }
-        catch (LockServiceException e) when (s_timeoutCodes.Contains(e.Code))
+        catch (LockServiceException e) when (IsTaken(e.Code))
         {
             outcome = "timeout";
             throw;
@@ -118,7 +110,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
         string path,
         Func<long, TRequest> request,
         Func<TReply, LeaseTerms> terms,
-        string? timeoutCode,
+        bool isTry,
         LeaseOptions options,
         Func<Lease, Task> release,
         CancellationToken cancellationToken
@@ -164,7 +156,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
             else if (result.Problem.Code != ErrorCodes.LeaseLost)
             {
                 // LeaseLost is not final: an earlier attempt was granted, and that lease expired before the retry arrived.
-                return result.Problem.Code == timeoutCode ? null : throw new LockServiceException(result.Problem);
+                return isTry && IsTaken(result.Problem.Code) ? null : throw new LockServiceException(result.Problem);
             }
 
             wait = isUnlimited ? wait : Durations.Max(options.Wait - _clock.GetElapsedTime(start), TimeSpan.Zero);
@@ -303,6 +295,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
             Log.NotWithdrawn(_logger, "the service did not respond in time.");
         }
     }
+
+    /// <summary><c>already-ran</c> is not a timeout, so it ends even an unlimited wait. A resend would run the job again.</summary>
+    private static bool IsTaken(string code) => code == LockErrorCodes.AlreadyRan || s_timeoutCodes.Contains(code);
 
     private static LockServiceException TtlTooShort(TimeSpan ttl)
     {
