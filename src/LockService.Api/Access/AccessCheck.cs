@@ -83,10 +83,6 @@ internal static class AccessCheck
     internal static Func<string, bool> Readable(HttpContext context, string kind) =>
         context.Caller is { } caller ? name => caller.Permissions.Allow(Verb.Read, kind, name) : _ => true;
 
-    /// <summary>Returns a predicate for the kinds and names on which the client has this permission.</summary>
-    internal static Func<string, string, bool> Allowed(HttpContext context, Verb verb) =>
-        context.Caller is { } caller ? (kind, name) => caller.Permissions.Allow(verb, kind, name) : (_, _) => true;
-
     /// <exception cref="ProblemException">The client may not read any resource of these kinds.</exception>
     internal static void RequireSomeReadable(HttpContext context, IReadOnlyList<string> kinds)
     {

@@ -13,8 +13,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace LockService.Recipes.Leases;
 
 /// <summary>
-/// Grants, renews and ends the leases on one kind of resource. The recipes are built on it, and read through <see cref="Reading.LeaseReader"/>. It
-/// is a thread-safe, keyed service, whose key is the <see cref="LeaseKind.Name"/>.
+/// Grants, renews and ends the leases on one kind of resource. The recipes are built on it, and read through
+/// <see cref="Reading.LeaseReader"/>. It is a thread-safe, keyed service, whose key is the <see cref="LeaseKind.Name"/>.
 /// </summary>
 /// <remarks>
 /// The contract of leases. It holds for any number of instances, and any instance can serve any call.

@@ -45,12 +45,6 @@ public sealed record LeaseState(string Name, LockHolder Holder, TimeSpan Ttl)
     public int? Permits => Holder.Permits > 0 ? Holder.Permits : null;
 }
 
-/// <summary>A lease that was looked up by its holder's public attributes instead of its id.</summary>
-/// <param name="LeaseId">The secret that renews and releases the lease. Disclose it only to the holder.</param>
-/// <param name="Holder">Its holder.</param>
-/// <param name="Principal">The principal that acquired the lease; null if authentication was off.</param>
-public sealed record FoundLease(string LeaseId, LockHolder Holder, string? Principal);
-
 /// <summary>A holder of a lock.</summary>
 /// <param name="Owner">The holder's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>

@@ -187,36 +187,6 @@ internal sealed class LockRecipe(
         return new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs)) { Kind = lease.Resource.Kind.Name };
     }
 
-    /// <summary>
-    /// Finds a holder's lease by a metadata value. This serves the compatibility APIs whose clients identify themselves with a value of
-    /// their own instead of a lease id. Anyone who can read the lock can see the value, so it identifies the holder but does not
-    /// authenticate it.
-    /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="key">The metadata key.</param>
-    /// <param name="text">The metadata value to match.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <returns>Null if no current holder has this value.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    public async Task<FoundLease?> FindLeaseAsync(string name, string key, string text, CancellationToken cancellationToken)
-    {
-        LeaseResource resource = leases.Resource(name);
-        LeaseDocument document = await leaseStore.Of(LeaseKind.Lock).ReadAsync(name, cancellationToken);
-        foreach (Holder holder in document.Holders.Where(holder => Lease.IsNode(holder.Node)))
-        {
-            var lease = new Lease(resource, holder.Node);
-            if (
-                await leaseReader.FindAsync(lease, cancellationToken) is (var found, { Held.Record: var record })
-                && record.Metadata?.GetValueOrDefault(key) == text
-            )
-            {
-                return new FoundLease(lease.Id, found, record.Principal);
-            }
-        }
-
-        return null;
-    }
-
     /// <summary>Subscribes to the events of a lock. Dispose the subscription to stop.</summary>
     /// <param name="name">The lock.</param>
     /// <param name="lastEventId">

@@ -1,13 +1,11 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Expiry;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
-using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Testing;
 using Xunit;

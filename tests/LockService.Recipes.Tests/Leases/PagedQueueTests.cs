@@ -1,5 +1,4 @@
 using LockService.Recipes.Leases;
-using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;

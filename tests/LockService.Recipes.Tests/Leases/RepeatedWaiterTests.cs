@@ -2,7 +2,6 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Testing;
-using LockService.Recipes.Tests.Locks;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Requests;

@@ -35,28 +35,6 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     }
 
     [Fact]
-    public async Task Lease_is_found_by_a_metadata_value_of_its_holder()
-    {
-        LockRecipe locks = _instances.Start().Locks;
-        LockRecipe other = _instances.Start().Locks;
-        AcquireOptions marked = s_try with
-        {
-            Mode = LockMode.Shared,
-            Metadata = new Dictionary<string, string> { ["job"] = "42" },
-        };
-        await TestInstances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
-        LockGrant grant = await TestInstances.GrantedAsync(locks.AcquireAsync("report", marked, default));
-
-        FoundLease found = (await other.FindLeaseAsync("report", "job", "42", default))!;
-        Assert.Equal((grant.LeaseId, grant.FencingToken), (found.LeaseId, found.Holder.FencingToken));
-        Assert.Null(await other.FindLeaseAsync("report", "job", "43", default));
-        Assert.Null(await other.FindLeaseAsync("another", "job", "42", default));
-        await locks.ReleaseAsync("report", grant.LeaseId);
-
-        Assert.Null(await other.FindLeaseAsync("report", "job", "42", default));
-    }
-
-    [Fact]
     public async Task Tokens_of_300_shared_holders_are_all_valid()
     {
         LockRecipe locks = _instances.Start().Locks;

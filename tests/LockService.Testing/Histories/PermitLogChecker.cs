@@ -1,8 +1,8 @@
 namespace LockService.Testing.Histories;
 
 /// <summary>
-/// Checks semaphores against ZooKeeper's transaction log. No grant may exceed the limit, and no grant may overtake an earlier waiter (not even
-/// a small request a large one).
+/// Checks semaphores against ZooKeeper's transaction log. No grant may exceed the limit, and no grant may overtake an earlier waiter (not
+/// even a small request a large one).
 /// </summary>
 public static class PermitLogChecker
 {

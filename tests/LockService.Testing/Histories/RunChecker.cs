@@ -7,7 +7,7 @@ namespace LockService.Testing.Histories;
 /// <remarks>
 /// <list type="bullet">
 /// <item>A client that was queued when a run completed is not granted the lock, nor is its retry while the client is still queued.</item>
-/// <item>An <c>already-ran</c> response names a run that may have completed, and that no later grant had replaced before the request.</item>
+/// <item>An <c>already-ran</c> response names a run that may have completed, and that was the latest when the request was sent.</item>
 /// </list>
 /// </remarks>
 public static class RunChecker

@@ -19,7 +19,7 @@ internal sealed record LeaseKind(string Name, string Folder, char Code)
     /// <summary>The kinds whose znodes contain a <see cref="LeaseDocument"/>.</summary>
     internal static readonly IReadOnlyList<LeaseKind> Queued = [Lock, Election, Semaphore, Once];
 
-    /// <summary>The members of a group do not contend, so a group has no queue. Its recipe creates, deletes and finds their znodes.</summary>
+    /// <summary>The members of a group do not contend, so a group has no queue. Its recipe manages their znodes.</summary>
     internal static readonly IReadOnlyList<LeaseKind> All = [.. Queued, Group];
 
     /// <summary>Returns the kind with the given <see cref="Code"/>, or null.</summary>

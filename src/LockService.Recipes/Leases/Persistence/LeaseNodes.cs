@@ -30,8 +30,8 @@ internal sealed class LeaseNodes(
 )
 {
     /// <summary>
-    /// The most waiters of other instances that one write notifies of a drop or a completed run. Deleting a semaphore can drop thousands, and the
-    /// rest learn of it from their instance's periodic check of the queue.
+    /// The most waiters of other instances that one write notifies of a drop or a completed run. Deleting a semaphore can drop
+    /// thousands, and the rest learn of it from their instance's periodic check of the queue.
     /// </summary>
     private const int MaxNotices = 200;
 

@@ -24,7 +24,7 @@ internal sealed class LocalWaiter(LeaseRequest request, SendTimes sendTimes, Tim
     /// <summary>The lease, or null until the grant is known.</summary>
     internal GrantedLease? Lease => Volatile.Read(ref _lease);
 
-    /// <summary>A state of the queue that shows that the request's job has already run, or null (<see cref="LeaseDocument.HasRunFor"/>).</summary>
+    /// <summary>A state of the queue in which the request's job has already run, or null.</summary>
     internal LeaseDocument? AfterRun => _afterRun;
 
     /// <summary>The request's entry as it joined the queue, with the arrival time of its first attempt; null if it has not joined.</summary>

@@ -3,8 +3,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Leases.Tracking;
 
 /// <summary>
-/// One row of the <see cref="LeaseObserver"/>, which changes it only under its lock. All times are timestamps of this instance's monotonic
-/// clock.
+/// One row in the table of the <see cref="LeaseObserver"/>, which changes it only under its lock. All times are timestamps of this
+/// instance's monotonic clock.
 /// </summary>
 internal sealed class TrackedLease
 {
@@ -33,7 +33,7 @@ internal sealed class TrackedLease
     /// <summary>The TTL that the znode had at <see cref="Version"/>.</summary>
     internal TimeSpan Ttl { get; set; }
 
-    /// <summary>The znode's parsed data at <see cref="Version"/>, if the caller of <see cref="LeaseObserver.Observe"/> supplied it.</summary>
+    /// <summary>The znode's parsed data at <see cref="Version"/>, if it was passed to <see cref="LeaseObserver.Observe"/>.</summary>
     internal object? Content { get; set; }
 
     /// <summary>
