@@ -139,6 +139,35 @@ export interface Lane {
   values?: object;
 }
 
+/** A panel of the overview, with the problems that it contributes to the verdict. */
+export interface Check {
+  subject: string;
+  /** Undefined while loading, and null if the user cannot read the data. */
+  problems: () => Child[] | null | undefined;
+  render: () => Child;
+}
+
+/** The start of a list. `items` is undefined while loading, and null if the user may not read the list. */
+export interface FirstPage<Item> {
+  path: string;
+  items: Item[] | null | undefined;
+  isPartial: boolean;
+}
+
+/** A line of `/metrics`. */
+export interface Series {
+  name: string;
+  labels: Record<string, string>;
+  value: number;
+}
+
+export interface Metrics {
+  /** The latest values; undefined while loading, and null if the user cannot read them. */
+  series: Series[] | null | undefined;
+  /** The running totals of write requests at each poll, oldest first. */
+  writes: { at: number; count: number; failed: number; seconds: number }[];
+}
+
 /** The latest wait-for graph. */
 export interface Waits {
   waits: Api["WaitReply"][] | null | undefined;

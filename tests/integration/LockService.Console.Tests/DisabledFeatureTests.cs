@@ -23,7 +23,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
         await window.SeeAsync("No client holds or waits for a resource.");
         Assert.Empty(await window.Main.GetByRole(AriaRole.Alert).AllAsync());
         Assert.Equal(
-            ["Locks", "Counters", "Queues", "Semaphores", "Elections", "Overview", "Waits", "Owners", "Swagger UI"],
+            ["Overview", "Waits", "Owners", "Locks", "Counters", "Queues", "Semaphores", "Elections", "Swagger UI"],
             await window.Page.Locator("nav a").AllTextContentsAsync()
         );
         Assert.DoesNotContain("Preview", await window.Page.Locator("nav").TextContentAsync(), StringComparison.Ordinal);
@@ -32,6 +32,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
         await Assertions
             .Expect(window.Main.Locator(".totals a"))
             .ToHaveTextAsync(["Locks 0", "Counters 1", "Queues 0"], new() { Timeout = 90_000, UseInnerText = true });
+        await window.SeeAsync("No problems found");
         await window.GoAsync("groups/workers");
         await window.SeeAsync("LockService:DisabledFeatures");
     }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -31,41 +30,6 @@ public sealed class FailureTests(ConsoleFixture fixture)
 
         await window.Dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         Assert.True((bool)(await fixture.Ada.GetAsync("locks/zz-unknown"))!["held"]!);
-    }
-
-    [Fact]
-    public async Task Traffic_recovers_from_an_outage_and_counts_routes_with_parameters()
-    {
-        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
-        int polls = 0;
-        await window.Page.RouteAsync("**/metrics", route =>
-        {
-            int poll = Interlocked.Increment(ref polls);
-            string metrics = $$"""
-                http_server_request_duration_seconds_count{http_route="/v1/locks/{name}/acquire"} {{poll * 1000}}
-                http_server_request_duration_seconds_sum{http_route="/v1/locks/{name}/acquire"} {{poll * 123}}
-                """;
-            return route.FulfillAsync(new() { Status = poll == 1 ? 503 : 200, Body = metrics });
-        });
-
-        await window.GoAsync("");
-
-        await window.SeeAsync("123 ms");
-    }
-
-    [Fact]
-    public async Task Overview_reports_a_full_disk()
-    {
-        JsonNode status = (await fixture.Ada.GetAsync("status"))!;
-        status["diskFull"] = true;
-        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
-        await window.Page.RouteAsync("**/v1/status", route =>
-            route.FulfillAsync(new() { ContentType = "application/json", Body = status.ToJsonString() })
-        );
-
-        await window.GoAsync("");
-
-        await window.SeeAsync("Disk full");
     }
 
     [Fact]

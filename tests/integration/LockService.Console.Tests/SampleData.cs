@@ -55,6 +55,13 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
             await HoldAsync($"stock:warehouse-{number:00}", $"picker-{number * 5 % 17}", new { host = $"app-{number % 6}" });
         }
 
+        clock.Set(TimeSpan.FromMinutes(13));
+        await ada.PostAsync(
+            "queues/thumbnails/enqueue",
+            new { messages = Enumerable.Range(1, 96).Select(image => new { body = new { image } }) }
+        );
+        clock.Set(TimeSpan.FromMinutes(7));
+        await WaitAsync("orders:export", "report-1");
         clock.Set(TimeSpan.FromSeconds(40));
         await HoldAsync("stock:reserve", "checkout-1", new { host = "app-1" });
         await HoldAsync("payments:batch", "checkout-2", new { host = "app-2" });
@@ -74,7 +81,6 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
         // The two checkout processes deadlock.
         await WaitAsync("stock:reserve", "checkout-2");
         await WaitAsync("payments:batch", "checkout-1");
-        await WaitAsync("orders:export", "report-1");
         await WaitAsync("orders:export", "report-2");
         await WaitAsync("orders:export", "audit-5");
         await WaitAsync("invoices:2026-12", "export-1");

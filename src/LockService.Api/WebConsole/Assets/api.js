@@ -78,8 +78,7 @@ export async function readResponse(path, options) {
     await whenAvailable();
     options.signal?.throwIfAborted();
     try {
-      // The status describes the instance itself. It does not read the store, and takes no `consistency`.
-      return await request("GET", path, { ...options, query: { ...options.query, consistency: path === "status" ? null : "stale" } });
+      return await request("GET", path, { ...options, query: { ...options.query, consistency: "stale" } });
     } catch (e) {
       if (isProblem(e, 404)) return null;
       if (isProblem(e, 429)) await new Promise((resolve) => setTimeout(resolve, e.retryMs || 1000));

@@ -25,12 +25,12 @@ const home = { path: "", title: "Overview", shortcut: "o", open: overview };
  * @type {Record<string, View[]>}
  */
 const sections = {
-  Resources: [viewOf(locks, "l"), viewOf(counters, "c"), viewOf(queues, "q"), viewOf(semaphores, "s"), viewOf(elections, "e")],
   Activity: [
     home,
     { path: "waits", title: "Waits", shortcut: "w", open: waitsView },
     { path: "owners", title: "Owners", shortcut: "p", open: ownersView },
   ],
+  Resources: [viewOf(locks, "l"), viewOf(counters, "c"), viewOf(queues, "q"), viewOf(semaphores, "s"), viewOf(elections, "e")],
   Preview: [viewOf(groups, "g"), viewOf(rateLimits, "r"), viewOf(config, "f")],
 };
 

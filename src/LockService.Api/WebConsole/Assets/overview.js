@@ -1,95 +1,104 @@
-// The start page: totals, health, traffic, deadlocks and the longest waits.
+// The start page. It first says whether anything is wrong, and then shows the figures behind that verdict.
 
 import { isProblem, read } from "./api.js";
+import { backlogs } from "./backlogs.js";
+import { contention } from "./contention.js";
 import { h } from "./dom.js";
-import { count, duration } from "./format.js";
-import { chip, empty, facts, heading, loading, panel } from "./parts.js";
+import { count, counted } from "./format.js";
+import { health } from "./health.js";
+import { limits } from "./limits.js";
+import { watchMetrics } from "./metrics.js";
+import { heading } from "./parts.js";
 import { traffic } from "./traffic.js";
-import { alarm, longest, watchWaits } from "./waits.js";
 
-/** @import { Api, ListReply } from "../types.js" */
+/** @import { Api, Check, FirstPage, ListReply } from "../types.js" */
 /** @import { Page } from "./page.js" */
+
+const pageSize = 1000;
 
 /** @param {Page} page */
 export function overview(page) {
-  const waits = watchWaits(page);
-  const rates = traffic(page);
-  const totals = [total("locks", "Locks", page), total("counters", "Counters", page), total("queues", "Queues", page)];
-  /** @type {Api["StatusReply"] | null | undefined} */
-  let status;
-  page.poll(5000, async () => {
-    status = await read("status", null, page.signal);
-  });
+  const metrics = watchMetrics(page);
+  const queues = /** @type {FirstPage<Api["QueueReply"]>} */ (firstPage("queues", page));
+  const semaphores = /** @type {FirstPage<Api["SemaphoreReply"]>} */ (firstPage("semaphores", page));
+  const totals = { Locks: firstPage("locks", page), Counters: firstPage("counters", page), Queues: queues };
+  const checks = [health(page), contention(page, semaphores), backlogs(queues), limits(metrics)];
 
   return () => [
-    heading("Overview", status && h("span", { class: "count" }, `version ${status.version}`)),
-    waits.deadlocks.map((deadlock) => alarm(deadlock, waits)),
+    heading("Overview"),
+    verdict(checks),
+    h(
+      "div",
+      { class: "pair even" },
+      checks.map((check) => check.render()),
+    ),
     h(
       "div",
       { class: "totals" },
-      totals.map((render) => render()),
+      Object.entries(totals).map(([title, first]) => total(title, first)),
     ),
-    h("div", { class: "pair" }, status ? health(status) : loading(), rates()),
-    h(
-      "div",
-      { class: "pair" },
-      waits.waits &&
-        panel(
-          "Longest waits",
-          waits.waits.length === 0 ? empty("No client is waiting.") : longest(waits, 8),
-          h("p", { class: "about" }, h("a", { href: "#/waits" }, "Show the wait-for graph")),
-        ),
-    ),
+    traffic(metrics),
   ];
 }
 
+/** @param {Check[]} checks */
+function verdict(checks) {
+  const problems = checks.flatMap((check) => check.problems() ?? []);
+  const unchecked = checks.filter((check) => check.problems() === null).map((check) => check.subject);
+  const note = unchecked.length > 0 && h("p", { class: "about" }, `Not checked: ${unchecked.join(", ")}.`);
+  if (problems.length > 0) {
+    return h(
+      "section",
+      { class: "verdict bad" },
+      h("h2", null, counted(problems.length, "problem")),
+      h(
+        "ul",
+        null,
+        problems.map((problem) => h("li", null, problem)),
+      ),
+      note,
+    );
+  }
+
+  const isLoading = checks.some((check) => check.problems() === undefined);
+  return h("section", { class: `verdict ${isLoading ? "" : "good"}` }, h("h2", null, isLoading ? "Checking…" : "No problems found"), note);
+}
+
 /**
- * The number of resources of one kind. The API has no count, so this reads one page, and reads a long page less often: a full one once a minute.
+ * Polls the first page of a list. A long page is read less often: a full one once a minute.
  * @param {string} path
- * @param {string} title
  * @param {Page} page
  */
-function total(path, title, page) {
-  const limit = 1000;
-  let text = "–";
+function firstPage(path, page) {
+  /** @type {FirstPage<unknown>} */
+  const first = { path, items: undefined, isPartial: false };
   let dueAt = 0;
   page.poll(5000, async () => {
     if (performance.now() < dueAt) return;
     try {
-      const { items, next } = /** @type {ListReply<unknown>} */ (await read(path, { limit }, page.signal));
-      text = `${count(items.length)}${next ? "+" : ""}`;
-      dueAt = performance.now() + (60_000 * items.length) / limit;
+      const { items, next } = /** @type {ListReply<unknown>} */ (await read(path, { limit: pageSize }, page.signal));
+      first.items = items;
+      first.isPartial = Boolean(next);
+      dueAt = performance.now() + (60_000 * items.length) / pageSize;
     } catch (e) {
       // The user may be permitted to read only some kinds.
       if (!isProblem(e, 403)) throw e;
+      first.items = null;
       dueAt = Infinity;
     }
   });
-
-  return () => h("a", { class: "panel", href: `#/${path}` }, h("h2", null, title), h("p", { class: "figure" }, text));
+  return first;
 }
 
-/** @param {Api["StatusReply"]} status */
-function troubleOf({ draining, zooKeeper, diskFull }) {
-  if (draining) return "Shutting down";
-  if (zooKeeper.state !== "connected") return `ZooKeeper: ${zooKeeper.state}`;
-  return diskFull ? "Disk full" : null;
-}
-
-/** @param {Api["StatusReply"]} status */
-function health(status) {
-  const { instanceId, zooKeeper } = status;
-  const trouble = troubleOf(status);
-  const isEmbedded = zooKeeper.server === "embedded";
-  return panel(
-    "Health",
-    h("p", { class: `figure ${trouble ? "bad" : "good"}` }, trouble ?? "Ready"),
-    facts({
-      Instance: instanceId,
-      Store: isEmbedded ? "Embedded" : "Apache ZooKeeper",
-      Ensemble: isEmbedded ? null : zooKeeper.ensemble.map((server) => chip(server, server === zooKeeper.server ? "good" : "")),
-      Session: isEmbedded ? null : (zooKeeper.sessionId ?? "none"),
-      "Session timeout": isEmbedded || !zooKeeper.sessionTimeoutMs ? null : duration(zooKeeper.sessionTimeoutMs),
-    }),
+/**
+ * The number of resources of one kind. The API has no count, so it stops at the size of a page.
+ * @param {string} title
+ * @param {FirstPage<unknown>} first
+ */
+const total = (title, { path, items, isPartial }) =>
+  h(
+    "a",
+    { class: "panel", href: `#/${path}` },
+    h("h2", null, title),
+    h("p", { class: "figure" }, items ? `${count(items.length)}${isPartial ? "+" : ""}` : "–"),
   );
-}

@@ -7,7 +7,7 @@ import { layouts } from "./graph.js";
 import { empty, heading, link, loading, panel, truncated } from "./parts.js";
 import { Scale, track, waited } from "./times.js";
 
-/** @import { Component, Geometry, GraphLine, GraphNode, Waits } from "../types.js" */
+/** @import { Api, Component, Geometry, GraphLine, GraphNode, Waits } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 const refreshPause = 3000;
@@ -23,8 +23,9 @@ const frame = 50;
 /**
  * Polls the waits. `waits` is undefined while loading, and null if the service does not provide them.
  * @param {Page} page
+ * @param {(waits: Api["WaitReply"][]) => Promise<void>} [onRead] Continues each poll.
  */
-export function watchWaits(page) {
+export function watchWaits(page, onRead) {
   /** @type {Waits} */
   const seen = {
     waits: undefined,
@@ -46,6 +47,7 @@ export function watchWaits(page) {
     seen.readAt = performance.now();
     seen.deadlockedLocks = new Set(seen.deadlocks.flatMap((deadlock) => stepsOf(deadlock, seen)).map((step) => step.lock));
     seen.layouts = layouts(seen.waits ?? [], seen.deadlocks);
+    await onRead?.(seen.waits ?? []);
   });
   return seen;
 }
@@ -76,7 +78,7 @@ export function waitsView(page) {
  * @param {Waits} seen
  * @param {number} most
  */
-export function longest(seen, most) {
+function longest(seen, most) {
   const firsts = (seen.waits ?? [])
     .filter((wait) => wait.holds)
     .sort((a, b) => b.waitingMs - a.waitingMs)
@@ -121,7 +123,7 @@ function stepsOf(deadlock, seen) {
  * @param {string[]} deadlock
  * @param {Waits} seen
  */
-export function alarm(deadlock, seen) {
+function alarm(deadlock, seen) {
   const steps = stepsOf(deadlock, seen);
   return h(
     "div",

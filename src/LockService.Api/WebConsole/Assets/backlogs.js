@@ -1,0 +1,77 @@
+// The overview's check of queues: the oldest messages, and dead letters.
+
+import { h } from "./dom.js";
+import { count, counted, roughly } from "./format.js";
+import { chip, empty, link, loading, panel } from "./parts.js";
+
+/** @import { Api, Check, Child, FirstPage } from "../types.js" */
+
+/** The threshold of the alert QueueStalled. */
+const longStall = 10 * 60_000;
+const maxShown = 4;
+
+/**
+ * A queue with only delayed or leased messages has no backlog, however old they are.
+ * @param {Api["QueueReply"]} queue
+ */
+const backlogAge = (queue) => (queue.ready > 0 ? (queue.oldestAgeMs ?? 0) : 0);
+
+/** @param {Api["QueueReply"]} queue */
+const isStalled = (queue) => queue.leased === 0 && backlogAge(queue) > longStall;
+
+/** @param {Api["QueueReply"]} queue */
+const severityOf = (queue) => (isStalled(queue) ? 2 : 0) + (queue.deadLettered > 0 ? 1 : 0);
+
+/**
+ * @param {FirstPage<Api["QueueReply"]>} queues
+ * @returns {Check}
+ */
+export function backlogs(queues) {
+  const worst = () =>
+    (queues.items ?? [])
+      .filter((queue) => queue.ready + queue.deadLettered > 0)
+      .sort((a, b) => severityOf(b) - severityOf(a) || backlogAge(b) - backlogAge(a));
+
+  return {
+    subject: "queues",
+    problems: () => queues.items && worst().slice(0, maxShown).flatMap(problemsOf),
+    render() {
+      if (queues.items === undefined) return panel("Queue backlogs", loading());
+      if (queues.items === null) return panel("Queue backlogs", empty("You are not permitted to read queues."));
+      const all = worst();
+      return panel(
+        "Queue backlogs",
+        all.length === 0
+          ? empty("No queue has ready messages or dead letters.")
+          : h("ol", { class: "entries" }, all.slice(0, maxShown).map(row)),
+        all.length > maxShown && h("p", { class: "about" }, h("a", { href: "#/queues" }, counted(all.length - maxShown, "more queue"))),
+        queues.isPartial && h("p", { class: "about" }, `Only the first ${count(queues.items.length)} queues are checked.`),
+      );
+    },
+  };
+}
+
+/** @param {Api["QueueReply"]} queue */
+function problemsOf(queue) {
+  /** @type {Child[]} */
+  const problems = [];
+  if (isStalled(queue)) {
+    const backlog = `${counted(queue.ready, "message is", "messages are")} ready, and the oldest has waited ${roughly(backlogAge(queue))}`;
+    problems.push(["The queue ", link("queues", queue.name), ` is ${queue.paused ? "paused" : "stalled"}: ${backlog}.`]);
+  }
+
+  if (queue.deadLettered > 0)
+    problems.push(["The queue ", link("queues", queue.name), ` has ${counted(queue.deadLettered, "dead letter")}.`]);
+  return problems;
+}
+
+/** @param {Api["QueueReply"]} queue */
+const row = (queue) =>
+  h(
+    "li",
+    { key: queue.name },
+    link("queues", queue.name),
+    queue.deadLettered > 0 && chip(counted(queue.deadLettered, "dead letter"), "bad"),
+    queue.ready > 0 && chip(`oldest ${roughly(backlogAge(queue))}`, isStalled(queue) ? "bad" : "waits"),
+    h("span", { class: "about" }, `${count(queue.ready)} ready, ${count(queue.leased)} leased${queue.paused ? ", paused" : ""}`),
+  );

@@ -1,0 +1,89 @@
+// The overview's check of the limits at which the service starts to reject requests.
+
+import { h } from "./dom.js";
+import { bytes, count } from "./format.js";
+import { chip, empty, loading, meter, panel } from "./parts.js";
+
+/** @import { Check, Metrics, Series } from "../types.js" */
+
+/** The threshold of the alerts on limits. */
+const nearlyReached = 0.8;
+const maxShown = 4;
+
+/** These kinds of znode belong to queues and configuration keys. Their names mean nothing to a user until one nears its limit. */
+const internalKinds = ["backlogs", "bodies"];
+
+/**
+ * Each gauge has a second one for its limit, with `_limit` in its name.
+ * @type {{ gauge: string, unit?: string, title: (labels: Series["labels"]) => string }[]}
+ */
+const gauges = [
+  { gauge: "lockservice_store_size", unit: "_bytes", title: () => "Stored data" },
+  { gauge: "lockservice_idempotency_size", unit: "_bytes", title: () => "Idempotency records" },
+  { gauge: "lockservice_idempotency_principal_size", unit: "_bytes", title: () => "Idempotency records of one principal" },
+  { gauge: "lockservice_store_names", title: ({ kind }) => `Number of ${kind}` },
+  { gauge: "lockservice_waiters", title: (labels) => `Requests waiting for ${labels.for} at this instance` },
+];
+
+/**
+ * @param {Metrics} metrics
+ * @returns {Check}
+ */
+export function limits(metrics) {
+  return {
+    subject: "limits",
+    problems: () =>
+      metrics.series &&
+      usageOf(metrics.series)
+        .filter(({ share }) => share > nearlyReached)
+        .map(({ title, share }) => `${title}: ${percent(share)} of the limit.`),
+    render() {
+      if (metrics.series === undefined) return panel("Limits", loading());
+      if (metrics.series === null) return panel("Limits", empty("The metrics are disabled, or you lack the permission “read service/*”."));
+      return panel(
+        "Limits",
+        h(
+          "ol",
+          { class: "entries" },
+          usageOf(metrics.series)
+            .filter(({ isInternal, share }) => !isInternal || share > nearlyReached)
+            .slice(0, maxShown)
+            .map(({ title, text, share }) =>
+              h(
+                "li",
+                { key: title },
+                h("span", null, title),
+                h("span", { class: "dim" }, text),
+                share > nearlyReached && chip(percent(share), "bad"),
+                meter(1, [share, share > nearlyReached ? "dead" : "used"]),
+              ),
+            ),
+        ),
+      );
+    },
+  };
+}
+
+/** @param {number} share */
+const percent = (share) => `${Math.floor(100 * share)} %`;
+
+/**
+ * The usage of every limit, the highest first.
+ * @param {Series[]} series
+ */
+function usageOf(series) {
+  const byName = Map.groupBy(series, ({ name }) => name);
+  return gauges
+    .flatMap(({ gauge, unit = "", title }) => {
+      const limit = byName.get(`${gauge}_limit${unit}`)?.[0].value;
+      const format = unit ? bytes : count;
+      if (!limit) return [];
+      return (byName.get(gauge + unit) ?? []).map(({ labels, value }) => ({
+        title: title(labels),
+        isInternal: internalKinds.includes(labels.kind),
+        text: `${format(value)} of ${format(limit)}`,
+        share: value / limit,
+      }));
+    })
+    .sort((a, b) => b.share - a.share);
+}
