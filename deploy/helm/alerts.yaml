@@ -28,6 +28,17 @@ groups:
           summary: "{{ $labels.instance }} is not connected to ZooKeeper and returns 503."
           runbook_url: docs/operations/troubleshooting.md#lockservicewithoutzookeeper
 
+      # A server that any instance sees as healthy is not down. The delay lets a server restart, or the ensemble elect a leader.
+      - alert: ZooKeeperServerDown
+        expr: >-
+          min by (job, namespace, server) (
+          sum by (job, namespace, instance, server) (lockservice_zookeeper_server_state{job="lockservice", state=~"no-quorum|unreachable"})) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The ZooKeeper server {{ $labels.server }} serves no requests. Another failure may cost the ensemble its quorum."
+          runbook_url: docs/operations/troubleshooting.md#zookeeperserverdown
+
       - alert: LockServiceFails
         expr: >-
           sum by (job, namespace, instance) (rate(http_server_request_duration_seconds_count{job="lockservice", http_response_status_code=~"5.."}[5m]))
@@ -58,15 +69,25 @@ groups:
           summary: "More than 10% of the leases on {{ $labels.kind }} expire instead of being released."
           runbook_url: docs/operations/troubleshooting.md#leasesexpire
 
-      - alert: MessagesNotTaken
+      # Elections are left out, because a hot standby waits for days. One request waits for at most 10 minutes, and its client then starts
+      # a new wait. The range keeps the alert firing until that wait is long too.
+      - alert: LongWait
         expr: >-
-          sum by (job, namespace) (lockservice_queues_ready{job="lockservice"}) > 0
-          unless sum by (job, namespace) (increase(lockservice_queues_messages_total{job="lockservice", event="leased"}[15m])) > 0
-        for: 15m
+          max by (job, namespace, kind, name) (max_over_time(lockservice_leases_longest_wait_seconds{job="lockservice", kind!="elections"}[6m]))
+          > 300
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} messages are ready, but none has been dequeued from any queue for 15 minutes."
-          runbook_url: docs/operations/troubleshooting.md#messagesnottaken
+          summary: "A client has waited {{ $value | humanizeDuration }} for one of the {{ $labels.kind }}. The console's overview shows the holder."
+          runbook_url: docs/operations/troubleshooting.md#longwait
+
+      - alert: QueueStalled
+        expr: >-
+          max by (job, namespace, name) (lockservice_queues_stalled_seconds{job="lockservice"})
+          > 600
+        labels: { severity: warning }
+        annotations:
+          summary: "A queue has had ready messages but no consumer for {{ $value | humanizeDuration }}. The console's overview shows which."
+          runbook_url: docs/operations/troubleshooting.md#queuestalled
 
       - alert: DeadLetters
         expr: sum by (job, namespace) (lockservice_queues_dead{job="lockservice"}) > 0
@@ -85,6 +106,27 @@ groups:
         annotations:
           summary: "The store holds {{ $value | humanize1024 }}B, more than 80% of its quota."
           runbook_url: docs/operations/troubleshooting.md#storefillsup
+
+      - alert: IdempotencyRecordsFillUp
+        expr: >-
+          max by (job, namespace) (
+          lockservice_idempotency_size_bytes{job="lockservice"} / lockservice_idempotency_size_limit_bytes{job="lockservice"}) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Idempotency records use {{ $value | humanizePercentage }} of their budget. At 100%, requests with a key are rejected."
+          runbook_url: docs/operations/troubleshooting.md#idempotencyrecordsfillup
+
+      - alert: IdempotencyShareFillsUp
+        expr: >-
+          max by (job, namespace) (
+          lockservice_idempotency_principal_size_bytes{job="lockservice"}
+          / lockservice_idempotency_principal_size_limit_bytes{job="lockservice"}) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The idempotency records of one principal use {{ $value | humanizePercentage }} of its share. The log names the principal."
+          runbook_url: docs/operations/troubleshooting.md#idempotencysharefillsup
 
       - alert: NamesRunOut
         expr: >-

@@ -96,6 +96,12 @@ internal sealed class InstanceMetrics(
             "s",
             "Age of the oldest message among the queues that have ready messages"
         );
+        meter.CreateObservableGauge(
+            "lockservice.queues.stalled",
+            () => Census(found => found.Stalled.TotalSeconds),
+            "s",
+            "The longest time for which a queue has had ready messages but no consumer"
+        );
     }
 
     private IEnumerable<Measurement<T>> Census<T>(Func<QueueStatistics.Finding, T> value)

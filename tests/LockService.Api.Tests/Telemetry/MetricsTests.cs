@@ -35,7 +35,9 @@ public sealed partial class MetricsTests(MeasuredService service)
         });
 
         Assert.Matches("resilience_polly_strategy_events_total.*pipeline_name=\"zookeeper-write\"", text);
-        Assert.Empty(wanted.Concat(told).Except(NamesIn(text)));
+
+        // The embedded store has no servers. AlertTests checks that metric against a server.
+        Assert.Equal(["lockservice_zookeeper_server_state"], wanted.Concat(told).Except(NamesIn(text)));
         Assert.Empty(Families().Matches(text).Select(family => family.Groups[1].Value).Where(IsOurs).Except(told));
         await Promtool.CheckAsync(RuntimeCounts().Replace(text, "${name}_value"), "check", "metrics");
     }

@@ -1,4 +1,4 @@
-# Unit tests of the most important alert rules, run by promtool against the time series below.
+# Unit tests of all alert rules, run by promtool against the time series below.
 rule_files: [../../../deploy/helm/alerts.yaml]
 evaluation_interval: 1m
 
@@ -66,22 +66,91 @@ tests:
           - labels: '{alertname="StoreFillsUp"}'
             value: 1
 
-  - name: ready messages are not consumed
+  - name: one queue stalls beside busy ones, and short stalls do not add up
     interval: 1m
     input_series:
-      - series: lockservice_queues_ready{job="lockservice", instance="a"}
-        values: 5x60
-      - series: lockservice_queues_messages_total{job="lockservice", instance="a", event="leased"}
-        values: 0+10x10 100x50
+      - { series: 'lockservice_queues_stalled_seconds{job="lockservice", instance="a"}', values: 0+60x30 }
+      - { series: 'lockservice_queues_stalled_seconds{job="lockservice", instance="a", name="batch"}', values: 60+60x8 60+60x8 60+60x8 }
+      - { series: 'lockservice_queues_messages_total{job="lockservice", instance="a", event="leased"}', values: 0+1000x30 }
+    alert_rule_test:
+      - { alertname: QueueStalled, eval_time: 10m, exp_alerts: [] }
+      - alertname: QueueStalled
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { job: lockservice, severity: warning }
+            exp_annotations:
+              summary: A queue has had ready messages but no consumer for 25m 0s. The console's overview shows which.
+              runbook_url: docs/operations/troubleshooting.md#queuestalled
+
+  - name: a client waits for a lock again and again and then gets it, while a hot standby waits for days
+    interval: 1m
+    input_series:
+      - { series: 'lockservice_leases_longest_wait_seconds{job="lockservice", instance="a", kind="locks"}', values: 0+60x9 0+60x9 0x20 }
+      - { series: 'lockservice_leases_longest_wait_seconds{job="lockservice", instance="a", kind="elections"}', values: 259200+60x40 }
     promql_expr_test:
-      - expr: ALERTS{alertname="MessagesNotTaken", alertstate="firing"}
+      - { expr: 'ALERTS{alertname="LongWait"}', eval_time: 5m, exp_samples: [] }
+      - expr: sum by (kind) (count_over_time(ALERTS{alertname="LongWait", alertstate="firing"}[14m30s]))
         eval_time: 20m
-        exp_samples: []
-      - expr: ALERTS{alertname="MessagesNotTaken", alertstate="firing"}
-        eval_time: 45m
+        exp_samples: [{ labels: '{kind="locks"}', value: 15 }]
+      - { expr: 'ALERTS{alertname="LongWait"}', eval_time: 30m, exp_samples: [] }
+
+  - name: one ZooKeeper server dies, one restarts, and one is cut off from a single instance
+    interval: 1m
+    input_series:
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="a", server="dead", state="no-quorum"}', values: 1 0x9 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="a", server="dead", state="unreachable"}', values: 0 1x9 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="b", server="dead", state="unreachable"}', values: 1x10 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="a", server="restarts", state="unreachable"}', values: 0 1 1 0x7 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="a", server="restarts", state="follower"}', values: 1 0 0 1x7 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="a", server="cut", state="unreachable"}', values: 1x10 }
+      - { series: 'lockservice_zookeeper_server_state{job="lockservice", instance="b", server="cut", state="unreachable"}', values: 0x10 }
+    promql_expr_test:
+      - expr: count by (server) (count_over_time(ALERTS{alertname="ZooKeeperServerDown", alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples: [{ labels: '{server="dead"}', value: 1 }]
+
+  - name: one principal's idempotency records approach its share, and later all records approach the budget
+    interval: 1m
+    input_series:
+      - { series: 'up{job="lockservice"}', values: 1x20 }
+      - { series: 'lockservice_idempotency_size_bytes{job="lockservice", instance="a"}', values: 0+10x20 }
+      - { series: 'lockservice_idempotency_size_limit_bytes{job="lockservice", instance="a"}', values: 200x20 }
+      - { series: 'lockservice_idempotency_principal_size_bytes{job="lockservice", instance="a"}', values: 0+10x9 10x10 }
+      - { series: 'lockservice_idempotency_principal_size_limit_bytes{job="lockservice", instance="a"}', values: 90x20 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 7m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{alertname="IdempotencyShareFillsUp"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{alertname="IdempotencyRecordsFillUp"}', value: 1 }]
+
+  - name: one instance is down, and another is slow, fails requests and has too many waiters
+    interval: 1m
+    input_series:
+      - { series: 'up{job="lockservice", instance="down"}', values: 0x20 }
+      - { series: 'up{job="lockservice", instance="ill"}', values: 1x20 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="ill", http_response_status_code="200"}', values: 0+980x20 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="ill", http_response_status_code="503"}', values: 0+20x20 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="well", http_response_status_code="409"}', values: 0+995x20 }
+      - { series: 'http_server_request_duration_seconds_count{job="lockservice", instance="well", http_response_status_code="503"}', values: 0+5x20 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="ill", le="1"}', values: 0x20 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="ill", le="+Inf"}', values: 0+60x20 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="well", le="0.1"}', values: 0+60x20 }
+      - { series: 'zookeeper_client_request_duration_seconds_bucket{job="lockservice", instance="well", le="+Inf"}', values: 0+60x20 }
+      - { series: 'lockservice_waiters{job="lockservice", instance="ill"}', values: 9x20 }
+      - { series: 'lockservice_waiters_limit{job="lockservice", instance="ill"}', values: 10x20 }
+      - { series: 'lockservice_waiters{job="lockservice", instance="well"}', values: 8x20 }
+      - { series: 'lockservice_waiters_limit{job="lockservice", instance="well"}', values: 10x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
         exp_samples:
-          - labels: ALERTS{job="lockservice", alertname="MessagesNotTaken", alertstate="firing", severity="warning"}
-            value: 1
+          - { labels: '{alertname="LockServiceDown", instance="down"}', value: 1 }
+          - { labels: '{alertname="LockServiceFails", instance="ill"}', value: 1 }
+          - { labels: '{alertname="ZooKeeperSlow", instance="ill"}', value: 1 }
+          - { labels: '{alertname="WaitersRunOut", instance="ill"}', value: 1 }
 
   - name: lasting digest mismatches fire, but the bursts of restarts and an old total do not
     interval: 1m
@@ -119,7 +188,9 @@ tests:
       - { series: 'lockservice_waiters{job="staging"}', values: 9x40 }
       - { series: 'lockservice_waiters_limit{job="staging"}', values: 10x40 }
       - { series: 'lockservice_leases_ended_total{job="staging", reason="expired"}', values: 0+1x40 }
-      - { series: 'lockservice_queues_ready{job="staging"}', values: 5x40 }
+      - { series: 'lockservice_queues_stalled_seconds{job="staging"}', values: 900x40 }
+      - { series: 'lockservice_leases_longest_wait_seconds{job="staging"}', values: 900x40 }
+      - { series: 'lockservice_zookeeper_server_state{job="staging", state="unreachable"}', values: 1x40 }
       - { series: 'lockservice_queues_dead{job="staging"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="staging"}', values: 9x40 }
       - { series: 'lockservice_store_size_limit_bytes{job="staging"}', values: 10x40 }
@@ -135,14 +206,14 @@ tests:
     input_series:
       - { series: 'up{job="lockservice"}', values: 1x40 }
       - { series: 'lockservice_leases_ended_total{job="lockservice", namespace="production", reason="expired"}', values: 0+1x40 }
-      - { series: 'lockservice_queues_ready{job="lockservice", namespace="production"}', values: 5x40 }
+      - { series: 'lockservice_queues_stalled_seconds{job="lockservice", namespace="production"}', values: 900x40 }
       - { series: 'lockservice_queues_dead{job="lockservice", namespace="production"}', values: 5x40 }
       - { series: 'lockservice_store_size_bytes{job="lockservice", namespace="production"}', values: 9x40 }
       - { series: 'lockservice_store_size_limit_bytes{job="lockservice", namespace="production"}', values: 10x40 }
       - { series: 'lockservice_store_names{job="lockservice", namespace="production", kind="queues"}', values: 9x40 }
       - { series: 'lockservice_store_names_limit{job="lockservice", namespace="production"}', values: 10x40 }
       - { series: 'lockservice_leases_ended_total{job="lockservice", namespace="staging", reason="released"}', values: 0+100x40 }
-      - { series: 'lockservice_queues_messages_total{job="lockservice", namespace="staging", event="leased"}', values: 0+100x40 }
+      - { series: 'lockservice_queues_stalled_seconds{job="lockservice", namespace="staging"}', values: 0x40 }
       - { series: 'lockservice_store_size_limit_bytes{job="lockservice", namespace="staging"}', values: 1000x40 }
       - { series: 'lockservice_store_names_limit{job="lockservice", namespace="staging"}', values: 1000x40 }
     promql_expr_test:
@@ -150,7 +221,7 @@ tests:
         eval_time: 40m
         exp_samples:
           - { labels: '{alertname="LeasesExpire", namespace="production"}', value: 1 }
-          - { labels: '{alertname="MessagesNotTaken", namespace="production"}', value: 1 }
+          - { labels: '{alertname="QueueStalled", namespace="production"}', value: 1 }
           - { labels: '{alertname="DeadLetters", namespace="production"}', value: 1 }
           - { labels: '{alertname="StoreFillsUp", namespace="production"}', value: 1 }
           - { labels: '{alertname="NamesRunOut", namespace="production"}', value: 1 }

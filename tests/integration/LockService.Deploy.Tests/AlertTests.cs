@@ -12,6 +12,7 @@ public sealed class AlertTests : IAsyncLifetime
 
     private readonly EmbeddedTestServer _store = new();
     private readonly List<string> _fired = [];
+    private readonly string _settingsFile = Path.GetTempFileName();
     private Link _network = null!;
     private ServiceProcess _service = null!;
     private ServiceCaller _caller = null!;
@@ -21,7 +22,15 @@ public sealed class AlertTests : IAsyncLifetime
     {
         _network = new Link(_store.Port);
         // Small enough to fill quickly, yet large enough that counters reach the limit on names before the limit on bytes.
-        string[] settings = ["ZooKeeperMegabytes=4", "MaxWaiters=1", "SweepIntervalMs=1000", "SessionTimeoutMs=60000"];
+        string[] settings =
+        [
+            "ZooKeeperMegabytes=4",
+            "MaxWaiters=1",
+            "SweepIntervalMs=1000",
+            "SessionTimeoutMs=60000",
+            $"SettingsFile={_settingsFile}",
+        ];
+        await SetShareAsync(10);
         _service = await ServiceProcess.StartAsync(
             ServiceProcess.BuiltAssembly,
             $"127.0.0.1:{_network.Port}",
@@ -39,23 +48,33 @@ public sealed class AlertTests : IAsyncLifetime
         await _service.DisposeAsync();
         _network.Dispose();
         await _store.DisposeAsync();
+        File.Delete(_settingsFile);
     }
 
     [Fact]
     public async Task Every_alert_fires_on_its_fault_and_links_to_its_runbook_and_every_dashboard_query_returns_data()
     {
+        await _caller.SettleAsync(0, "/v1/queues/jobs", new { maxDeliveries = 1 }, "settings", CancellationToken.None, HttpMethod.Put);
+
         // On a slow machine this alert can already be firing, so the test does not check that it is quiet first.
         _network.Delay(TimeSpan.FromMilliseconds(350));
         await FiresAsync("ZooKeeperSlow", () => PostAsync("counters/slow/increment", new { }));
         _network.Heal();
 
+        // The other faults need more than one principal's share.
+        await CauseAsync("IdempotencyShareFillsUp", WriteRecordsAsync);
+        await SetShareAsync(100);
+        await CauseAsync("IdempotencyRecordsFillUp", WriteRecordsAsync);
+
         await MisuseAsync();
         await FillAsync();
 
         await QuietAsync("LockServiceWithoutZooKeeper");
+        await QuietAsync("ZooKeeperServerDown");
         _network.Refuse();
         _network.Cut();
         await FiresAsync("LockServiceWithoutZooKeeper");
+        await FiresAsync("ZooKeeperServerDown");
         await FiresAsync("LockServiceFails", () => TenTimesAsync(() => PostAsync("counters/slow/increment", new { })));
 
         await QuietAsync("LockServiceDown");
@@ -77,12 +96,12 @@ public sealed class AlertTests : IAsyncLifetime
     private async Task MisuseAsync()
     {
         await CauseAsync("LeasesExpire", () => PostAsync("locks/forgotten/acquire", new { ttlMs = 1000 }));
-        await CauseAsync("WaitersRunOut", () => PostAsync("locks/wanted/acquire", new { ttlMs = 600_000, waitMs = 3000 }));
+        await QuietAsync("LongWait");
+        await CauseAsync("WaitersRunOut", WaitForLockAsync);
+        await FiresAsync("LongWait", WaitForLockAsync);
 
-        await QuietAsync("MessagesNotTaken");
-        await _caller.SettleAsync(0, "/v1/queues/jobs", new { maxDeliveries = 1 }, "settings", CancellationToken.None, HttpMethod.Put);
-        await _caller.SettleAsync(0, "/v1/queues/jobs/enqueue", new { body = 1 }, "first", CancellationToken.None);
-        await FiresAsync("MessagesNotTaken");
+        await QuietAsync("QueueStalled");
+        await FiresAsync("QueueStalled", () => PostAsync("queues/jobs/enqueue", new { body = 1 }));
         await CauseAsync("DeadLetters", async () =>
         {
             await PostAsync("queues/jobs/enqueue", new { body = 2 });
@@ -97,6 +116,14 @@ public sealed class AlertTests : IAsyncLifetime
             );
         });
     }
+
+    private Task SetShareAsync(int percent) =>
+        File.WriteAllTextAsync(_settingsFile, $$$"""{"LockService":{"PrincipalSharePercent":{{{percent}}}}}""");
+
+    private Task WriteRecordsAsync() =>
+        TenTimesAsync(() => TenTimesAsync(() => _caller.PostAsync(0, "/v1/counters/keyed/increment", new { }, $"{Guid.NewGuid()}")));
+
+    private Task<Reply?> WaitForLockAsync() => PostAsync("locks/wanted/acquire", new { ttlMs = 600_000, waitMs = 3000 });
 
     private async Task FillAsync()
     {

@@ -4,11 +4,11 @@ using LockService.Testing;
 
 namespace LockService.Deploy.Tests;
 
-/// <summary>A Prometheus that scrapes one instance. It loads the shipped alerts without their <c>for</c> delays.</summary>
+/// <summary>A Prometheus that scrapes one instance. It loads the shipped alerts without their <c>for</c> delays, and with one second for their thresholds of several minutes.</summary>
 internal sealed class Prometheus : IAsyncDisposable
 {
     private const string Script = """
-        sed '/^ *for: /d' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
+        sed -E '/^ *for: /d; s/^( *> )[36]00$/\11/' "$REPOSITORY/deploy/helm/alerts.yaml" > alerts.yaml
         cat > prometheus.yaml << END
         global: { scrape_interval: 2s, evaluation_interval: 500ms }
         rule_files: [alerts.yaml]
