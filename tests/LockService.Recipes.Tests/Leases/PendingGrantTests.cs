@@ -22,8 +22,11 @@ public sealed class PendingGrantTests
         Scenario.RunAsync(async site =>
         {
             LockRecipe locks = site.Start().Locks;
+            LockGrant first = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
 
-            AcquireResult[] results = await RaceAsync(() => locks.AcquireAsync("l", s_try, default));
+            AcquireResult[] results = await RaceAsync(locks.ReleaseAsync("l", first.LeaseId), () =>
+                locks.AcquireAsync("l", s_try, default)
+            );
 
             long token = Assert.Single(results.OfType<AcquireResult.Granted>()).Grant.FencingToken;
             AssertAllSaw(token, results.OfType<AcquireResult.Held>().Select(held => Assert.Single(held.State.Holders).FencingToken));
@@ -34,8 +37,12 @@ public sealed class PendingGrantTests
         Scenario.RunAsync(async site =>
         {
             SemaphoreRecipe semaphores = site.Start().Semaphores;
+            var permit = new PermitOptions { Owner = "racer", Limit = 1 };
+            var first = Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", permit, default));
 
-            PermitResult[] results = await RaceAsync(() => semaphores.AcquireAsync("s", new() { Owner = "racer", Limit = 1 }, default));
+            PermitResult[] results = await RaceAsync(semaphores.ReleaseAsync("s", first.Grant.LeaseId, null), () =>
+                semaphores.AcquireAsync("s", permit, default)
+            );
 
             long token = Assert.Single(results.OfType<PermitResult.Granted>()).Grant.FencingToken;
             AssertAllSaw(token, results.OfType<PermitResult.NoPermits>().Select(held => Assert.Single(held.State.Holders).FencingToken));
@@ -46,8 +53,11 @@ public sealed class PendingGrantTests
         Scenario.RunAsync(async site =>
         {
             ElectionRecipe elections = site.Start().Elections;
+            Leadership first = await TestElections.ElectedAsync(elections.CampaignAsync("e", TestElections.Candidate("first"), default));
 
-            CampaignResult[] results = await RaceAsync(() => elections.CampaignAsync("e", TestElections.Candidate("racer"), default));
+            CampaignResult[] results = await RaceAsync(elections.ResignAsync("e", first.LeaseId, null), () =>
+                elections.CampaignAsync("e", TestElections.Candidate("racer"), default)
+            );
 
             long term = Assert.Single(results.OfType<CampaignResult.Elected>()).Leadership.Term;
             AssertAllSaw(term, results.OfType<CampaignResult.NotElected>().Select(lost => lost.Leader!.Term));
@@ -115,7 +125,13 @@ public sealed class PendingGrantTests
             Assert.IsType<AcquireResult.Granted>(await next);
         });
 
-    private static Task<T[]> RaceAsync<T>(Func<Task<T>> request) => Task.WhenAll(Enumerable.Range(0, Racers).Select(_ => request()));
+    /// <summary>Sends the requests while the release of the previous holder is in flight, so that they share the next write.</summary>
+    private static async Task<T[]> RaceAsync<T>(Task<bool> release, Func<Task<T>> request)
+    {
+        T[] results = await Task.WhenAll(Enumerable.Range(0, Racers).Select(_ => request()));
+        Assert.True(await release);
+        return results;
+    }
 
     private static void AssertAllSaw(long token, IEnumerable<long> seen) => Assert.Equal(Enumerable.Repeat(token, Racers - 1), seen);
 }
