@@ -33,10 +33,32 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
         await ClickThroughAsync(tag: 0, position: 0, "acquire", "200", "fencingToken");
         await ClickThroughAsync(tag: 0, position: 1, "renew", "200", "fencingToken");
         await ClickThroughAsync(tag: 0, position: 2, "release", "204", "");
-        await ClickThroughAsync(tag: 1, position: 0, "increment", "200", "\"value\": 1");
-        await ClickThroughAsync(tag: 2, position: 0, "enqueue", "201", "messageId");
-        await ClickThroughAsync(tag: 2, position: 1, "dequeue", "200", "leaseId");
-        await ClickThroughAsync(tag: 2, position: 2, "ack", "200", "\"acked\": 1");
+        await ClickThroughAsync(tag: 0, position: 3, "increment", "200", "\"value\": 1");
+        await ClickThroughAsync(tag: 0, position: 4, "enqueue", "201", "messageId");
+        await ClickThroughAsync(tag: 3, position: 1, "dequeue", "200", "leaseId");
+        await ClickThroughAsync(tag: 3, position: 2, "ack", "200", "\"acked\": 1");
+    }
+
+    [Theory]
+    [InlineData(1366, 640)]
+    [InlineData(390, 750)]
+    public async Task Five_main_calls_are_visible_without_scrolling(int width, int height)
+    {
+        await _page.SetViewportSizeAsync(width, height);
+
+        foreach (string id in (string[])["acquireLock", "renewLock", "releaseLock", "incrementCounter", "enqueueMessages"])
+        {
+            await Assertions.Expect(OperationOf($"Start_here-{id}")).ToBeInViewportAsync(new() { Ratio = 1, Timeout = TimeoutMs });
+        }
+    }
+
+    [Fact]
+    public async Task Page_without_authentication_has_no_padlocks_and_links_to_the_document_by_its_path()
+    {
+        await OperationOf("Locks-acquireLock").WaitForAsync();
+
+        Assert.Equal(0, await _page.Locator(".authorize:visible, .authorization__btn:visible").CountAsync());
+        Assert.Equal("/openapi.yaml", (await _page.Locator(".info .url").InnerTextAsync()).Trim());
     }
 
     [Fact]
@@ -111,15 +133,17 @@ public sealed class SwaggerUiTests(ConsoleFixture fixture, OpenService service) 
     [Fact]
     public async Task Key_entered_under_Authorize_is_sent()
     {
+        await _page.GotoAsync($"http://127.0.0.1:{fixture.Link.Port}/shard-a/swagger");
+        await Assertions.Expect(_page.Locator(".info .url")).ToHaveTextAsync("/shard-a/openapi.yaml", new() { Timeout = TimeoutMs });
         await _page.Locator(".auth-wrapper .authorize").ClickAsync();
-        await _page.Locator(".auth-container input").FillAsync("my-key");
+        await _page.Locator(".auth-container input").FillAsync(fixture.Ada.Key);
         await _page.Locator(".auth-container button.authorize").ClickAsync();
         await _page.Locator(".auth-container .btn-done").ClickAsync();
         ILocator increment = await OpenAsync("Counters-incrementCounter");
 
         await ExecuteAsync(increment, "authorized", "200", "authorized");
 
-        await Assertions.Expect(increment.Locator(".curl-command")).ToContainTextAsync("Authorization: Bearer my-key");
+        await Assertions.Expect(increment.Locator(".curl-command")).ToContainTextAsync($"Authorization: Bearer {fixture.Ada.Key}");
     }
 
     [Fact]
