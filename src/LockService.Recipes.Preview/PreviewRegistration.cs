@@ -5,7 +5,6 @@ using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Preview.RateLimits;
-using LockService.Recipes.Preview.Schedules;
 using LockService.Recipes.Preview.Transactions;
 using LockService.Store;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,7 +28,6 @@ internal static class PreviewRegistration
         services.AddConfiguration();
         services.AddRateLimits();
         services.AddFences();
-        services.AddSchedules();
         services.AddTransactions();
         services.AddBridges();
     }

@@ -13,9 +13,6 @@ public enum PreviewFeatures
     /// <summary>Barriers.</summary>
     Barriers = 1 << 1,
 
-    /// <summary>Schedules.</summary>
-    Schedules = 1 << 2,
-
     /// <summary>Rate limits.</summary>
     RateLimits = 1 << 3,
 

@@ -1,8 +1,8 @@
-using LockService.Recipes.Preview.Schedules;
-using LockService.Recipes.Queues;
+using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Documents;
 using LockService.Store.Instances;
 using Xunit;
 
@@ -14,7 +14,7 @@ public sealed class DisabledFeatureTests
     private static readonly TimeSpan s_untilSwept = TimeSpan.FromMinutes(6);
 
     [Fact]
-    public Task Disabled_features_run_neither_schedules_nor_sweeps() =>
+    public Task Disabled_features_run_no_sweeps() =>
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start(StableOnly);
@@ -22,12 +22,11 @@ public sealed class DisabledFeatureTests
 
             await site.PassAsync(s_untilSwept);
 
-            Assert.Empty(await DequeueAsync(instance));
-            Assert.NotNull(await site.Observer.ExistsAsync("/lockservice/fences/f"));
+            Assert.NotNull(await site.Observer.ExistsAsync("/lockservice/config/k"));
         });
 
     [Fact]
-    public Task Work_that_the_elected_instance_has_disabled_runs_on_time_at_another_instance() =>
+    public Task Sweep_that_the_elected_instance_has_disabled_runs_at_another_instance() =>
         Scenario.RunAsync(async site =>
         {
             Coordination enabled = await StartBehindStableInstanceAsync(site);
@@ -35,9 +34,7 @@ public sealed class DisabledFeatureTests
 
             await site.PassAsync(s_untilSwept);
 
-            LeasedMessage run = Assert.Single(await DequeueAsync(enabled));
-            Assert.Equal(run.ScheduledAt!.Value, run.EnqueuedAt, TimeSpan.FromMilliseconds(50));
-            Assert.Null(await site.Observer.ExistsAsync("/lockservice/fences/f"));
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/config/k"));
         });
 
     [Fact]
@@ -50,7 +47,7 @@ public sealed class DisabledFeatureTests
 
             Assert.Same(
                 enabled.MinBy(instance => instance.InstanceId, StringComparer.Ordinal),
-                Assert.Single(enabled, instance => instance.Get<InstanceRegistry>().IsElectedFor(PreviewFeatures.Fences))
+                Assert.Single(enabled, instance => instance.Get<InstanceRegistry>().IsElectedFor(PreviewFeatures.Configuration))
             );
         });
 
@@ -73,16 +70,10 @@ public sealed class DisabledFeatureTests
         }
     }
 
-    /// <summary>Stores a schedule and the tombstone of a fence.</summary>
+    /// <summary>Stores the tombstone of a configuration key.</summary>
     private static async Task LeaveWorkAsync(Coordination instance)
     {
-        var times = new ScheduleTimes { Interval = TimeSpan.FromMinutes(4) };
-        var settings = new ScheduleSettings("q", new NewMessage("1"u8.ToArray()), times, SkipsMissed: false);
-        await instance.Schedules.SetAsync("s", settings, _ => { }, null, default);
-        await instance.Fences.PassAsync("f", 1, null, default);
-        await instance.Fences.RemoveAsync("f", null, default);
+        await instance.Configuration.PutAsync("k", new NewConfig("1"u8.ToArray(), "text/plain", "me", null), StateCondition.None, null);
+        Assert.Equal(RemoveResult.Removed, await instance.Configuration.RemoveAsync("k", StateCondition.None, null));
     }
-
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Coordination instance) =>
-        instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, TimeSpan.FromMinutes(1), null, default);
 }

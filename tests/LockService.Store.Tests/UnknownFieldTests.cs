@@ -9,7 +9,6 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Preview;
 using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Groups;
-using LockService.Recipes.Preview.Schedules;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
@@ -109,11 +108,11 @@ public sealed class UnknownFieldTests
     [Fact]
     public void Two_reads_of_a_record_with_unknown_fields_are_equal()
     {
-        ScheduleTimes first = Read(StoredScheduleJson.Default.ScheduleTimes);
-        ScheduleTimes second = Read(StoredScheduleJson.Default.ScheduleTimes);
+        DeliveryRecord first = Read(DeliveryRecordJson.Default.DeliveryRecord);
+        DeliveryRecord second = Read(DeliveryRecordJson.Default.DeliveryRecord);
 
         Assert.Equal(first, second);
-        Assert.NotEqual(first, second with { Cron = "* * * * *" });
+        Assert.NotEqual(first, second with { DeliveryCount = first.DeliveryCount + 1 });
     }
 
     [Fact]
@@ -153,19 +152,6 @@ public sealed class UnknownFieldTests
 
         Assert.Equal(2, next.Members.Count);
         Assert.Equal(2, Count(next.ToBytes()));
-    }
-
-    [Fact]
-    public void Schedule_and_the_schedule_counts_keep_unknown_fields_when_the_schedule_is_set()
-    {
-        Schedule stored = Read(StoredScheduleJson.Default.Schedule);
-
-        var next = Schedule.Set(stored, stored.Settings, account: null, DateTimeOffset.UnixEpoch);
-        ScheduleCounts counts = Read(StoredScheduleJson.Default.ScheduleCounts).Apply(before: null, next);
-
-        Assert.Equal([Added], next.UnknownFields?.Keys);
-        Assert.Equal([Added], next.Progress.UnknownFields?.Keys);
-        Assert.Equal([Added], counts.UnknownFields?.Keys);
     }
 
     /// <summary>The types that the serializer contexts of the recipes declare, so that a new stored type is covered too.</summary>

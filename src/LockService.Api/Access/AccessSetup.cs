@@ -14,7 +14,6 @@ internal static class AccessSetup
     internal static void AddAccess(this WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<ResourceKinds>();
-        builder.Services.AddSingleton<BackgroundAuthorization>();
         builder.Services.AddSingleton<CredentialFiles>();
         builder.Services.AddSingleton<CredentialWatch>();
         builder.Services.AddSingleton<TokenConfiguration>();

@@ -12,7 +12,6 @@ internal sealed class KeyRing
     private readonly Dictionary<string, Credential> _keys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Credential>.AlternateLookup<ReadOnlySpan<char>> _keysById;
     private readonly Dictionary<CertificateName, Credential> _certificates = [];
-    private readonly Dictionary<string, Permissions> _permissions = new(StringComparer.Ordinal);
 
     /// <summary>
     /// The keys verified since the last reload, cached to avoid hashing on every request. It has at most one entry per credential.
@@ -34,10 +33,10 @@ internal sealed class KeyRing
         var ring = new KeyRing();
         foreach (Principal principal in PrincipalFile.Parse(file).Principals)
         {
-            ring._permissions[principal.Name] = new Permissions(principal.Permissions.Select(text => Permission.Parse(text)!));
+            var permissions = new Permissions(principal.Permissions.Select(text => Permission.Parse(text)!));
             foreach (PrincipalKey key in principal.Keys)
             {
-                Credential credential = ring.Keep(before?._keys.GetValueOrDefault(key.Id), principal, key.Id, key.Hash!, clock);
+                Credential credential = Keep(before?._keys.GetValueOrDefault(key.Id), principal.Name, permissions, key.Id, key.Hash!, clock);
                 credential.ExpireAt(key.Expires);
                 ring._keys.Add(key.Id, credential);
             }
@@ -45,7 +44,7 @@ internal sealed class KeyRing
             foreach (string text in principal.Certificates)
             {
                 var name = CertificateName.Parse(text);
-                ring._certificates.Add(name, ring.Keep(before?._certificates.GetValueOrDefault(name), principal, text, [], clock));
+                ring._certificates.Add(name, Keep(before?._certificates.GetValueOrDefault(name), principal.Name, permissions, text, [], clock));
             }
         }
 
@@ -56,9 +55,6 @@ internal sealed class KeyRing
 
         return ring;
     }
-
-    /// <summary>The permissions of a principal, whether or not it has a valid credential; null if the file has no such principal.</summary>
-    internal Permissions? PermissionsOf(string principal) => _permissions.GetValueOrDefault(principal);
 
     /// <summary>Returns the credential for an API key, or null if the key is unknown, wrong or expired.</summary>
     internal Credential? FindKey(ReadOnlySpan<char> key)
@@ -97,12 +93,11 @@ internal sealed class KeyRing
     internal Credential? FindCertificate(X509Certificate2 certificate) =>
         CertificateName.AllOf(certificate).Select(name => _certificates.GetValueOrDefault(name)).FirstOrDefault(found => found is not null);
 
-    private Credential Keep(Credential? old, Principal principal, string id, byte[] hash, TimeProvider clock)
+    private static Credential Keep(Credential? old, string principal, Permissions permissions, string id, byte[] hash, TimeProvider clock)
     {
-        Permissions permissions = _permissions[principal.Name];
-        if (old is null || old.Caller.Name != principal.Name || !old.Hash.SequenceEqual(hash))
+        if (old is null || old.Caller.Name != principal || !old.Hash.SequenceEqual(hash))
         {
-            return new Credential(principal.Name, id, hash, permissions, clock);
+            return new Credential(principal, id, hash, permissions, clock);
         }
 
         old.SetPermissions(permissions);

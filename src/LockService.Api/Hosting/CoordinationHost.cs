@@ -36,11 +36,7 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
     {
         _lifetime = lifetime;
         _closed = new Lazy<Task>(CloseAsync);
-        var preview = new PreviewOptions
-        {
-            Bridges = services.GetOptions<StoreOptions>().ToBridgeOptions(),
-            Authorizer = services.GetRequiredService<BackgroundAuthorization>().FindMissingPermission,
-        };
+        var preview = new PreviewOptions { Bridges = services.GetOptions<StoreOptions>().ToBridgeOptions() };
         CoordinationOptions options = services.GetCoordinationOptions().WithPreview(preview);
         if (services.GetOptions<StoreOptions>().ToEmbeddedStoreOptions() is { } store)
         {

@@ -4,7 +4,6 @@ using LockService.Api.Preview.Fences;
 using LockService.Api.Preview.Groups;
 using LockService.Api.Preview.Once;
 using LockService.Api.Preview.RateLimits;
-using LockService.Api.Preview.Schedules;
 using LockService.Api.Preview.Transactions;
 
 namespace LockService.Api.Preview;
@@ -20,7 +19,6 @@ internal static class PreviewEndpoints
         routes.MapOnce();
         routes.MapRateLimits();
         routes.MapFences();
-        routes.MapSchedules();
         routes.MapTransactions();
     }
 }

@@ -91,8 +91,7 @@ internal static class QueueTranslation
                 )),
             ],
             message.GroupId,
-            message.AvailableAt,
-            message.ScheduledAt
+            message.AvailableAt
         );
 
     internal static MessageReply ToReply(this LeasedMessage message) =>
@@ -103,7 +102,6 @@ internal static class QueueTranslation
             message.Priority,
             message.DeliveryCount,
             message.EnqueuedAt,
-            message.Lease.ToMilliseconds(),
-            message.ScheduledAt
+            message.Lease.ToMilliseconds()
         );
 }

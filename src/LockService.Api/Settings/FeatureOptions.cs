@@ -14,7 +14,6 @@ internal sealed class FeatureOptions : IValidatableObject
     {
         ["groups"] = PreviewFeatures.Groups,
         ["barriers"] = PreviewFeatures.Barriers,
-        ["schedules"] = PreviewFeatures.Schedules,
         ["rate-limits"] = PreviewFeatures.RateLimits,
         ["config"] = PreviewFeatures.Configuration,
         ["once"] = PreviewFeatures.Once,

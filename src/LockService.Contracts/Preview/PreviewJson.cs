@@ -5,7 +5,6 @@ using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.Once;
 using LockService.Contracts.Preview.RateLimits;
-using LockService.Contracts.Preview.Schedules;
 using LockService.Contracts.Preview.Transactions;
 
 namespace LockService.Contracts.Preview;
@@ -21,7 +20,6 @@ internal static class PreviewJson
             RateLimitJson.Default,
             OnceJson.Default,
             ConfigJson.Default,
-            ScheduleJson.Default,
             TransactionJson.Default
         );
 }

@@ -17,7 +17,6 @@ public sealed record DequeueReply([property: Required] IReadOnlyList<MessageRepl
 /// <param name="DeliveryCount">The number of times that the message has been delivered, including this delivery.</param>
 /// <param name="EnqueuedAt">When the message was enqueued (wall-clock time, for display).</param>
 /// <param name="LeaseMs">How long the message is hidden from other consumers (the visibility timeout), in milliseconds.</param>
-/// <param name="ScheduledAt">The time of the run that enqueued the message. Omitted unless a schedule enqueued it.</param>
 public sealed record MessageReply(
     [property: Required] string MessageId,
     [property: Required] string LeaseId,
@@ -25,6 +24,5 @@ public sealed record MessageReply(
     [property: Required] int Priority,
     [property: Required] int DeliveryCount,
     [property: Required] DateTimeOffset EnqueuedAt,
-    [property: Required] long LeaseMs,
-    DateTimeOffset? ScheduledAt = null
+    [property: Required] long LeaseMs
 );

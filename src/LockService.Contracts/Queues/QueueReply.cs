@@ -89,7 +89,6 @@ public sealed record QueueMessagesReply(
 /// <param name="Deliveries">The last five deliveries at most, oldest first.</param>
 /// <param name="GroupId">The message group. Omitted if the message has none.</param>
 /// <param name="AvailableAt">When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.</param>
-/// <param name="ScheduledAt">The time of the run that enqueued the message. Omitted unless a schedule enqueued it.</param>
 public sealed record QueueMessageReply(
     [property: Required] string MessageId,
     [property: Required] string State,
@@ -99,8 +98,7 @@ public sealed record QueueMessageReply(
     [property: Required] DateTimeOffset EnqueuedAt,
     [property: Required] IReadOnlyList<DeliveryReply> Deliveries,
     string? GroupId = null,
-    DateTimeOffset? AvailableAt = null,
-    DateTimeOffset? ScheduledAt = null
+    DateTimeOffset? AvailableAt = null
 );
 
 /// <summary>One delivery in a message's history.</summary>

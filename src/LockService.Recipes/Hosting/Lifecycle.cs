@@ -19,7 +19,7 @@ namespace LockService.Recipes.Hosting;
 /// <summary>Starts and stops the components of one instance, in the order in which they are listed here.</summary>
 /// <remarks>
 /// The container constructs the components in any order, so a constructor must not start a loop or register a sweep. Give the component a
-/// <c>Start</c> method, and add the component to this class. A preview registers a <see cref="PreviewLoop"/> instead.
+/// <c>Start</c> method, and add the component to this class.
 /// </remarks>
 internal sealed class Lifecycle(ServiceProvider container)
 {
@@ -53,11 +53,6 @@ internal sealed class Lifecycle(ServiceProvider container)
         registry.Start();
         Get<RecordSweeper>().Start(() => registry.IsElected);
         Get<SharedClock>().Start(() => registry.IsElected);
-        PreviewFeatures enabled = Get<CoordinationOptions>().Features;
-        foreach (PreviewLoop loop in container.GetServices<PreviewLoop>().Where(loop => enabled.HasFlag(loop.Feature)))
-        {
-            loop.Start(() => registry.IsElectedFor(loop.Feature));
-        }
     }
 
     /// <summary>Stops the instance. Each step may still use the components of the later steps.</summary>
@@ -76,11 +71,6 @@ internal sealed class Lifecycle(ServiceProvider container)
         }
 
         // 3. Stop the loops and timers that start new work.
-        foreach (PreviewLoop loop in container.GetServices<PreviewLoop>())
-        {
-            await loop.StopAsync();
-        }
-
         await Get<RecordSweeper>().DisposeAsync();
         await Get<InstanceRegistry>().DisposeAsync();
         await Get<Sweeps>().StopAsync();
@@ -108,9 +98,3 @@ internal sealed class Lifecycle(ServiceProvider container)
     private T Get<T>()
         where T : notnull => container.GetRequiredService<T>();
 }
-
-/// <summary>The background loop of a preview. It starts after the loops of the stable core, and stops before them.</summary>
-/// <param name="Feature">The loop starts only if this feature is enabled.</param>
-/// <param name="Start">Starts the loop. Its argument returns whether this instance is elected for the feature.</param>
-/// <param name="StopAsync">Stops the loop. It is called even if the loop was not started.</param>
-internal sealed record PreviewLoop(PreviewFeatures Feature, Action<Func<bool>> Start, Func<ValueTask> StopAsync);

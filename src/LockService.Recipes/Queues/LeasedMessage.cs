@@ -23,11 +23,6 @@ public sealed record LeasedMessage(
     TimeSpan Lease
 )
 {
-    /// <summary>
-    /// The scheduled time of the schedule run that enqueued the message; null if the message did not come from a schedule.
-    /// </summary>
-    public DateTimeOffset? ScheduledAt { get; init; }
-
     internal static LeasedMessage Of(DeliveryId id, MessageContent content, int deliveryCount, TimeSpan lease) =>
         new(
             DeliveryId.MessageId(id.Incarnation, id.Message),
@@ -37,8 +32,5 @@ public sealed record LeasedMessage(
             deliveryCount,
             DateTimeOffset.FromUnixTimeMilliseconds(content.EnqueuedAtMs),
             lease
-        )
-        {
-            ScheduledAt = content.ScheduledAt,
-        };
+        );
 }

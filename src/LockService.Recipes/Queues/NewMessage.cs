@@ -37,9 +37,6 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body) : StoredRecord
     /// </summary>
     public string? GroupId { get; init; }
 
-    /// <summary>The time of the schedule's run that enqueues the message; null for a message from a client.</summary>
-    internal DateTimeOffset? ScheduledAt { get; init; }
-
     internal static TimeSpan LongestDelay { get; } = TimeSpan.FromDays(7);
 
     internal static void ThrowIfInvalid(IReadOnlyList<NewMessage> messages)

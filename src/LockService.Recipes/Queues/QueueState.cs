@@ -64,11 +64,6 @@ public sealed record SeenMessage(
     /// <summary>Its group; null if it has none.</summary>
     public string? GroupId { get; init; }
 
-    /// <summary>
-    /// The scheduled time of the schedule run that enqueued the message; null if the message did not come from a schedule.
-    /// </summary>
-    public DateTimeOffset? ScheduledAt { get; init; }
-
     /// <summary>When the delay elapses, on ZooKeeper's wall clock; null if the message is not delayed.</summary>
     public DateTimeOffset? AvailableAt { get; init; }
 

@@ -10,7 +10,7 @@ namespace LockService.Store.Instances;
 /// <summary>
 /// A monotonic clock that all instances share, for durations that start at one instance and end at another: rate limits, message delays
 /// and TTLs, minimum holds. It counts how long the service has run, never runs faster than real time, and stops while no instance can write
-/// to ZooKeeper. It also provides the wall clock of ZooKeeper's leader, for schedules and calendar periods.
+/// to ZooKeeper. It also provides the wall clock of ZooKeeper's leader, for comparing with the timestamps of znodes.
 /// </summary>
 /// <remarks>
 /// <code>&lt;root&gt;/clock   persistent, created on first use; data = decimal milliseconds; a trailing '?' asks for the time</code>
@@ -35,7 +35,7 @@ namespace LockService.Store.Instances;
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>
-internal sealed partial class SharedClock(
+internal sealed class SharedClock(
     SessionManager sessions,
     CoordinationOptions options,
     TimeProvider clock,
@@ -44,9 +44,6 @@ internal sealed partial class SharedClock(
 {
     /// <summary>How far an instance may extrapolate beyond the written value.</summary>
     internal static readonly TimeSpan MaxLead = TimeSpan.FromMilliseconds(MaxLeadMs);
-
-    /// <summary>A step of the wall clock beyond this is reported as a jump.</summary>
-    internal static readonly TimeSpan WallClockTolerance = TimeSpan.FromSeconds(10);
 
     private const long MaxLeadMs = 1_500;
 
@@ -90,7 +87,6 @@ internal sealed partial class SharedClock(
     private readonly BackgroundLoop _loop = new();
     private readonly TaskCompletionSource _needed = NewSignal();
     private TaskCompletionSource _nextSynchronization = NewSignal();
-    private TaskCompletionSource _nextWallClockJump = NewSignal();
     private volatile Estimate? _estimate;
     private volatile WallReading? _wall;
 
@@ -139,11 +135,6 @@ internal sealed partial class SharedClock(
     /// The wall clock of ZooKeeper's leader in Unix milliseconds; this machine's until the first synchronization. May jump.
     /// </summary>
     internal long WallMs => _wall is { } wall ? LocalMs() + wall.OffsetMs : clock.GetUtcNow().ToUnixTimeMilliseconds();
-
-    /// <summary>
-    /// Completes when <see cref="WallMs"/> next jumps by more than <see cref="WallClockTolerance"/>, in either direction.
-    /// </summary>
-    internal Task NextWallClockJump => Volatile.Read(ref _nextWallClockJump).Task;
 
     /// <summary>Whether this instance is synchronized, which means that it has a current estimate of the shared time.</summary>
     internal bool IsKnown => _estimate is { } estimate && LocalMs() < estimate.ValidUntil;
@@ -360,22 +351,11 @@ internal sealed partial class SharedClock(
         if (LocalMs() < validUntil && stat.ModifiedZxid != _wall?.Zxid)
         {
             // The write is recent, so its mtime is a recent reading of the leader's wall clock.
-            UpdateWallClock(new WallReading(stat.ModifiedAt - LocalMs(), stat.ModifiedZxid));
+            _wall = new WallReading(stat.ModifiedAt - LocalMs(), stat.ModifiedZxid);
         }
 
         _estimate = new Estimate(offsetMs, Math.Max(offsetMs, _maxOffsetMs ?? offsetMs), validUntil);
         Interlocked.Exchange(ref _nextSynchronization, NewSignal()).SetResult();
-    }
-
-    private void UpdateWallClock(WallReading reading)
-    {
-        long stepMs = reading.OffsetMs - (_wall ?? reading).OffsetMs;
-        _wall = reading;
-        if (Math.Abs(stepMs) > WallClockTolerance.TotalMilliseconds)
-        {
-            LogWallClockJump(logger, stepMs / 1000, DateTimeOffset.FromUnixTimeMilliseconds(WallMs));
-            Interlocked.Exchange(ref _nextWallClockJump, NewSignal()).SetResult();
-        }
     }
 
     private async Task<bool> WaitForChangeAsync(Watch watch, long timeoutMs, CancellationToken stop)
@@ -407,13 +387,6 @@ internal sealed partial class SharedClock(
     private long LocalMs() => (long)clock.GetElapsedTime(0, clock.GetTimestamp()).TotalMilliseconds;
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    [LoggerMessage(
-        60,
-        LogLevel.Warning,
-        "The wall clock of the store jumped by {Seconds} s to {Time:O}. Schedules and calendar rate limits follow it"
-    )]
-    private static partial void LogWallClockJump(ILogger logger, long seconds, DateTimeOffset time);
 
     /// <param name="OffsetMs">The shared time minus the local monotonic time.</param>
     /// <param name="MaxOffsetMs">The upper bound of that offset.</param>

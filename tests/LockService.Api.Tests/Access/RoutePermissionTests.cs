@@ -52,7 +52,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
             Answer allowed = await call.SendAsync(callers[0]);
             var granted = new List<string> { principals[4 * i].Item2[0] };
             while (
-                call.Route is "/v1/transactions" or "/v1/schedules/{name}" or "/v1/schedules/{name}/pause" or "/v1/schedules/{name}/resume"
+                call.Route is "/v1/transactions" 
                 && allowed.Status == HttpStatusCode.Forbidden
             )
             {

@@ -6,9 +6,8 @@ namespace LockService.Api.Tests.Baselines;
 
 /// <summary>Stores every kind of record, and plans the requests that later read each record and continue to use it.</summary>
 /// <remarks>
-/// A baseline does not age: leases, delays and retention count only the time in which the service runs. Schedules and calendar limits
-/// follow the wall clock, so their planned requests ignore the fields that depend on it. No client value is a JSON object, because
-/// <see cref="StoredKinds"/> would take it for a record.
+/// A baseline does not age: leases, delays and retention count only the time in which the service runs. No client value is a JSON
+/// object, because <see cref="StoredKinds"/> would take it for a record.
 /// </remarks>
 internal sealed class BaselineScript(Caller caller)
 {
@@ -23,7 +22,6 @@ internal sealed class BaselineScript(Caller caller)
         "detail",
         "expiresAt",
         "lockDelayRemainingMs",
-        "nextAt",
         "oldestAgeMs",
         "remainingMs",
         "resetMs",
@@ -46,7 +44,7 @@ internal sealed class BaselineScript(Caller caller)
         await QueuesAsync();
         await GroupsAndBarriersAsync();
         await ValuesAsync();
-        await RateLimitsAndSchedulesAsync();
+        await RateLimitsAsync();
     }
 
     /// <summary>Leaves a waiter at a lock and at a barrier. They stay in the store if their instance is killed.</summary>
@@ -347,7 +345,7 @@ internal sealed class BaselineScript(Caller caller)
         RenewAndEndLater("/v1/once/loading", "release", await LeaseAsync("POST /v1/once/loading", new { ttlMs = HourMs }));
     }
 
-    private async Task RateLimitsAndSchedulesAsync()
+    private async Task RateLimitsAsync()
     {
         var window = new { limit = 5, windowMs = 24 * HourMs };
         var bucket = new
@@ -370,36 +368,6 @@ internal sealed class BaselineScript(Caller caller)
         Later(200, "POST /v1/rate-limits/window/take", window);
         Later(200, "POST /v1/rate-limits/take", bucket);
         Later(200, "POST /v1/rate-limits/monthly/take", monthly, "remaining");
-
-        string[] progress = ["lastAt", "lastMessageId", "skippedRuns", "lastSkipped"];
-        await NowAsync(
-            "PUT /v1/schedules/nightly",
-            new
-            {
-                queue = "reports",
-                message = new { body = 1 },
-                cron = "0 3 * * *",
-            }
-        );
-        Later(200, "POST /v1/schedules/nightly/pause", body: null, progress);
-
-        // The second run is skipped as a duplicate of the first.
-        await NowAsync(
-            "PUT /v1/schedules/tick",
-            new
-            {
-                queue = "ticks",
-                message = new { body = 1, deduplicationKey = "tick" },
-                everyMs = 500,
-            }
-        );
-        await Eventually.TrueAsync("the schedule has skipped a run", async () =>
-            (await caller.GetAsync("/v1/schedules/tick")).Json["lastSkipped"] is not null
-        );
-        await NowAndRetryAsync("POST /v1/schedules/tick/pause");
-        Later(200, "GET /v1/schedules/tick");
-        Later(200, "POST /v1/queues/ticks/dequeue", body: null, s_newGrant);
-        Later(200, "POST /v1/schedules/tick/resume", body: null, progress);
     }
 
     private static Exchange Describe(string request, object? body) => new(request, body is null ? null : JsonSerializer.Serialize(body));

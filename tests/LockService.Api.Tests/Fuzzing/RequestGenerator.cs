@@ -32,10 +32,8 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
 
     private static readonly Dictionary<string, string[]> s_strings = new()
     {
-        ["cron"] = ["* * * * *", "* * * * * *", "0 1 * * *", "30 2 29 2 *", "0 0 1 * 1", "0 0 31 2 *"],
         ["timeZone"] = ["UTC", "Europe/Dublin", "europe/berlin", "Australia/Lord_Howe"],
         ["period"] = ["day", "month"],
-        ["missed"] = ["once", "skip"],
         ["prefix"] = ["", "a", "a/", "ann+shop@example.com 5%"],
         ["since"] = ["2020-01-01T00:00:00Z"],
         ["until"] = ["2999-01-01T00:00:00Z"],
@@ -48,7 +46,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         ["EnqueueRequest"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["EnqueueOperation"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["ChangeMessageRequest"] = ["delayMs priority?", "priority"],
-        ["SetScheduleRequest"] = ["cron timeZone?", "everyMs"],
         ["TakeRateLimitRequest"] = ["windowMs burst?", "period timeZone?"],
         ["RateLimitToTake"] = ["windowMs burst?", "period timeZone?"],
         ["ReadOperation"] = ["counter", "config", "lock"],

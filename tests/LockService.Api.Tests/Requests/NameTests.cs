@@ -147,23 +147,13 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Schedule_enqueues_into_its_queue_and_a_bound_key_ends_with_its_lease()
+    public async Task Bound_key_ends_with_its_lease()
     {
-        string schedule = new JsonObject
-        {
-            ["queue"] = _name,
-            ["everyMs"] = 500,
-            ["message"] = new JsonObject { ["body"] = 7 },
-        }.ToJsonString();
         string lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200).Text("leaseId");
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{Escaped}?leaseId={lease}&comment=50%25", "1")).Expect(201);
-        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/schedules/{Escaped}", schedule)).Expect(200);
 
-        Answer dequeued = await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/dequeue", """{"waitMs":60000}""");
-        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/schedules/{Escaped}", null)).Expect(204);
         (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
 
-        Assert.Single(dequeued.Expect(200).Json["messages"]!.AsArray());
         (await fixture.Caller.GetAsync($"/v1/config/{Escaped}")).ExpectProblem(404, "not-found");
     }
 

@@ -7,7 +7,6 @@ using LockService.Contracts;
 using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.Once;
 using LockService.Contracts.Preview.RateLimits;
-using LockService.Contracts.Preview.Schedules;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Contracts.Queues;
 using LockService.Contracts.Validation;
@@ -102,13 +101,6 @@ public sealed class RequestValidationTests
             Assert.Single(await ErrorsAsync<EnqueueRequest>("""{"body":1,"delayMs":1000,"ttlMs":1000}""")),
             StringComparison.Ordinal
         );
-
-    [Fact]
-    public void Empty_string_is_not_an_allowed_value()
-    {
-        Assert.Contains("missed", Validate(new SetScheduleRequest { Missed = "" }).ByField.Keys);
-        Assert.Contains("period", Validate(new TakeRateLimitRequest { Period = "" }).ByField.Keys);
-    }
 
     [Fact]
     public void Metadata_may_have_exactly_4_KiB()

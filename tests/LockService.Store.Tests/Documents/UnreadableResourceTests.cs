@@ -2,8 +2,6 @@ using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Recipes.Preview.Schedules;
-using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
@@ -30,7 +28,6 @@ public sealed class UnreadableResourceTests
     [InlineData("locks", "garbage")]
     [InlineData("semaphores", "garbage")]
     [InlineData("elections", "garbage")]
-    [InlineData("schedules", "{}")]
     [InlineData("rate-limits", "1\nday@Mars/Olympus 1 1 0 5 0 0 0")]
     [InlineData("rate-limits", "1\nb 1 1 0 5 0 5 0 0 0")]
     [InlineData("queues", "garbage")]
@@ -57,12 +54,10 @@ public sealed class UnreadableResourceTests
         Scenario.RunAsync(async site =>
         {
             Coordination instance = site.Start();
-            foreach (string kind in (string[])["counters", "config", "schedules"])
+            foreach (string kind in (string[])["counters", "config"])
             {
                 await StoreAsync(site, instance, kind, "garbage");
             }
-
-            var schedule = new ScheduleSettings("q", new NewMessage("1"u8.ToArray()), new() { Interval = TimeSpan.FromHours(1) }, false);
 
             await Assert.ThrowsAsync<WrongKindException>(() =>
                 instance.Counters.SetAsync("bad", 1, new StateCondition(Exists: false), null, default)
@@ -76,7 +71,6 @@ public sealed class UnreadableResourceTests
                     null
                 )
             );
-            Assert.NotNull((await instance.Schedules.SetAsync("bad", schedule, _ => { }, null, default)).NextAt);
         });
 
     [Fact]
@@ -127,7 +121,6 @@ public sealed class UnreadableResourceTests
             "locks" => (await instance.Locks.ListAsync("", "", 10, default)).Unreadable,
             "semaphores" => (await instance.Semaphores.ListAsync("", "", 10, default)).Unreadable,
             "elections" => (await instance.Elections.ListAsync("", "", 10, default)).Unreadable,
-            "schedules" => (await instance.Schedules.ListAsync("", "", 10, default)).Unreadable,
             "rate-limits" => (await instance.RateLimits.ListAsync("", "", 10, default)).Unreadable,
             _ => (await instance.Queues.ListAsync("", "", 10, default)).Unreadable,
         };
@@ -142,7 +135,6 @@ public sealed class UnreadableResourceTests
             "locks" => instance.Locks.ForceReleaseAsync("bad", s_force),
             "semaphores" => instance.Semaphores.RemoveAsync("bad", s_force, StateCondition.None, null),
             "elections" => instance.Elections.DeposeAsync("bad", s_force),
-            "schedules" => instance.Schedules.RemoveAsync("bad", _ => { }, null),
             "rate-limits" => instance.RateLimits.RemoveAsync("bad", null, default),
             _ => instance.Queues.RemoveAsync("bad", StateCondition.None, null, default),
         };

@@ -83,12 +83,12 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Runs only the queue and schedule workloads, and injects only instance kills. The short fault run includes the same workloads, but
+    /// Runs only the queue workload, and injects only instance kills. The short fault run includes the same workload, but
     /// kills only a few instances.
     /// </summary>
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Schedules_and_message_groups_stay_correct_over_100_instance_kills()
+    public async Task Message_groups_stay_correct_over_100_instance_kills()
     {
         var options = new FaultRunOptions
         {

@@ -3,7 +3,7 @@ using LockService.FaultTests.Controls;
 namespace LockService.Simulation.Tests;
 
 /// <summary>
-/// Mutants (builds of the service with one safeguard removed) for configuration, rate limits, <c>once</c> values, schedules and
+/// Mutants (builds of the service with one safeguard removed) for configuration, rate limits, <c>once</c> values and
 /// transactions. Each is listed with the workload that exposes it.
 /// </summary>
 internal static class DocumentMutants
@@ -114,23 +114,6 @@ internal static class DocumentMutants
                 ],
             },
             "configuration"
-        ),
-        (
-            new()
-            {
-                Name = "schedule-without-version-check",
-                Guard = "A schedule's message is enqueued only if the schedule has not changed since it was found due.",
-                Checker = "schedules",
-                Edits =
-                [
-                    new(
-                        "src/LockService.Recipes.Preview/Schedules/ScheduleRuns.cs",
-                        "new(current.Zxid == seen.Zxid, after",
-                        "new(current.Content is not null, after"
-                    ),
-                ],
-            },
-            "schedules"
         ),
         (
             new()

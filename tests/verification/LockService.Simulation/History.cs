@@ -90,7 +90,6 @@ internal sealed class History
             WorkloadKind.Configuration => new ConfigWorkload(_cluster),
             WorkloadKind.RateLimits => new RateLimitWorkload(_cluster),
             WorkloadKind.Once => new OnceWorkload(_cluster),
-            WorkloadKind.Schedules => new ScheduleWorkload(_cluster),
             WorkloadKind.Transfers => new TransferWorkload(_cluster),
             _ => new ResultWorkload(_cluster),
         };

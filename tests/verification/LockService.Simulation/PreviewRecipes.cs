@@ -5,7 +5,6 @@ using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Preview.RateLimits;
-using LockService.Recipes.Preview.Schedules;
 using LockService.Recipes.Preview.Transactions;
 
 namespace LockService.Simulation;
@@ -26,8 +25,6 @@ internal static class PreviewRecipes
         internal RateLimitRecipe RateLimits => instance.Get<RateLimitRecipe>();
 
         internal FenceRecipe Fences => instance.Get<FenceRecipe>();
-
-        internal ScheduleRecipe Schedules => instance.Get<ScheduleRecipe>();
 
         internal TransactionRecipe Transactions => instance.Get<TransactionRecipe>();
     }

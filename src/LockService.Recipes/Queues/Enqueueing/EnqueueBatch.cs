@@ -119,7 +119,7 @@ internal sealed class EnqueueBatch(
             writer.AddCreation(
                 write,
                 Tree.Message(message.Name),
-                MessageContent.ToData(message.Body, message.GroupId, message.ScheduledAt)
+                MessageContent.ToData(message.Body, message.GroupId)
             );
             if (message.Delay > TimeSpan.Zero)
             {
@@ -181,7 +181,7 @@ internal sealed class EnqueueBatch(
         };
         string id = DeliveryId.MessageId(Tree.Incarnation, name);
         _messages.Add(
-            new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, account) { ScheduledAt = message.ScheduledAt }
+            new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, account)
         );
         if (key is not null)
         {

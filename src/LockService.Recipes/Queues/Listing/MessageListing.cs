@@ -135,7 +135,6 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         )
         {
             GroupId = content.GroupId,
-            ScheduledAt = content.ScheduledAt,
             AvailableAt = delivery is { State: DeliveryState.Delayed }
                 ? DateTimeOffset.FromUnixTimeMilliseconds(sharedClock.WallMs + Math.Max(0, delivery.DueAt - sharedClock.Now))
                 : null,

@@ -21,8 +21,4 @@ internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery
 /// <param name="GroupId">Its group; null for none.</param>
 /// <param name="Delay">How long the message is hidden before its first delivery.</param>
 /// <param name="Account">The quota account that is charged for storing the message.</param>
-internal sealed record EnqueuedMessage(MessageName Name, ReadOnlyMemory<byte> Body, string? GroupId, TimeSpan Delay, string? Account)
-{
-    /// <inheritdoc cref="NewMessage.ScheduledAt"/>
-    internal DateTimeOffset? ScheduledAt { get; init; }
-}
+internal sealed record EnqueuedMessage(MessageName Name, ReadOnlyMemory<byte> Body, string? GroupId, TimeSpan Delay, string? Account);

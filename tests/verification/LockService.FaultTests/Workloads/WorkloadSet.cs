@@ -24,7 +24,6 @@ internal static class WorkloadSet
             new CounterFaultWorkload(newCaller(), NewIdleCaller(), start, seed),
             new BarrierFaultWorkload(newCaller(), start, seed),
             new QueueFaultWorkload(newCaller(), seed),
-            new ScheduleFaultWorkload(newCaller(), start, seed),
             new ConfigFaultWorkload(newCaller(), NewIdleCaller(), start, seed),
             new RateLimitFaultWorkload(newCaller(), start, seed),
             new OnceFaultWorkload(newCaller(), start, seed),
@@ -40,13 +39,10 @@ internal static class WorkloadSet
     internal static IReadOnlyList<IWorkload> Long(FaultCluster cluster, int seed, long start) =>
         [.. All(cluster, seed, start), new FrozenInstanceWorkload(cluster)];
 
-    /// <summary>Creates the queue and schedule workloads.</summary>
+    /// <summary>Creates only the queue workload.</summary>
     /// <inheritdoc cref="All"/>
-    internal static IReadOnlyList<IWorkload> OfQueues(FaultCluster cluster, int seed, long start)
-    {
-        Func<ServiceCaller> newCaller = Callers(cluster);
-        return [new ScheduleFaultWorkload(newCaller(), start, seed), new QueueFaultWorkload(newCaller(), seed)];
-    }
+    internal static IReadOnlyList<IWorkload> OfQueues(FaultCluster cluster, int seed, long start) =>
+        [new QueueFaultWorkload(Callers(cluster)(), seed)];
 
     private static Func<ServiceCaller> Callers(FaultCluster cluster) => () => new([.. cluster.Instances.Select(instance => instance.Http)]);
 }

@@ -26,8 +26,6 @@ internal enum WorkloadKind
 
     Once,
 
-    Schedules,
-
     /// <summary>Transactions that move amounts between counters.</summary>
     Transfers,
 
