@@ -30,8 +30,6 @@ COPY --from=build /app ./
 # /data is deliberately not a VOLUME. Docker would create an anonymous volume for every container, and the service could no longer warn
 # that its state will be lost when the container is replaced.
 COPY --from=build --chown=$APP_UID:$APP_UID /state/ /
-# Schedules and rate limits need the time zone database, which the base image lacks.
-COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 
 # The container listens on all interfaces, so it does not start until two things are configured:
 # - The store: LockService__ZooKeeper=HOST:PORT,... or, for a single instance, LockService__Store=embedded with a volume at /data.

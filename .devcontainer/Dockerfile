@@ -9,7 +9,7 @@ ENV DOTNET_ROOT=/usr/share/dotnet DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 
 
 # libicu is for the SDK. gcc and zlib are for the Native AOT build of lockctl. The mounted repository belongs to the host's user.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates gcc git libc6-dev libicu72 procps tzdata zlib1g-dev \
+    && apt-get install -y --no-install-recommends ca-certificates gcc git libc6-dev libicu72 procps zlib1g-dev \
     && ln -s /usr/share/dotnet/dotnet /usr/local/bin/dotnet \
     && git config --system safe.directory '*'
 

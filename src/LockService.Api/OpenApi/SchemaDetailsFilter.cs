@@ -68,11 +68,6 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
         }
 
         member.GetCustomAttribute<StringFormatAttribute>()?.ApplyTo(schema.Items as OpenApiSchema ?? schema);
-        if (member.GetCustomAttribute<AllowedValuesAttribute>() is { } allowed)
-        {
-            schema.Pattern = $"^({string.Join('|', allowed.Values.OfType<string>())})$";
-        }
-
         if (member.GetCustomAttribute<RangeAttribute>() is { Maximum: double and >= long.MaxValue })
         {
             // The format int64 implies this bound, and as a double it would be rounded up.

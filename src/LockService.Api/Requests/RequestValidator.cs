@@ -159,8 +159,6 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
             (LengthAttribute length, ICollection items) =>
                 $"must have {length.MinimumLength} to {length.MaximumLength} items, but has {items.Count}.",
             (MaxLengthAttribute length, ICollection items) => $"must have at most {length.Length} items, but has {items.Count}.",
-            (AllowedValuesAttribute allowed, string text) =>
-                $"must be {string.Join(" or ", allowed.Values.OfType<string>())}, but is {ValidationErrors.Quote(text)}.",
             _ => null,
         };
 

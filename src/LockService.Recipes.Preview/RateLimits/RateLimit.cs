@@ -22,23 +22,23 @@ internal sealed record RateLimit(long LastTakenAt, ImmutableArray<RateMeter> Met
     /// <summary>Returns the meter against which a request is checked, advanced to the present.</summary>
     /// <param name="limit">Null if nothing has been taken.</param>
     /// <param name="policy">The policy of the request.</param>
-    /// <param name="time">The present.</param>
-    internal static RateMeter MeterFor(RateLimit? limit, RateLimitPolicy policy, RateLimitTime time)
+    /// <param name="now">The present, on the shared clock.</param>
+    internal static RateMeter MeterFor(RateLimit? limit, RateLimitPolicy policy, long now)
     {
         if (limit is null)
         {
-            return RateMeter.Unused(policy, time.For(policy));
+            return RateMeter.Unused(policy, now);
         }
 
         if (limit.Find(policy) is { } own)
         {
-            return limit.Advance(own.WithPolicy(policy), time);
+            return own.WithPolicy(policy).AdvanceTo(now);
         }
 
         // This policy has no meter yet. An empty one would let a client bypass the limit by changing its policy, so convert each existing
         // meter to the new policy and start from the one that allows the least.
         RateMeter strictest = limit
-            .Meters.Select(meter => limit.Convert(meter, policy, time))
+            .Meters.Select(meter => limit.Convert(meter, policy, now))
             .MaxBy(meter => (meter.WaitFor(1), meter.Used))!;
         return strictest with { ShiftMs = 0, KeepUntil = 0 };
     }
@@ -47,68 +47,54 @@ internal sealed record RateLimit(long LastTakenAt, ImmutableArray<RateMeter> Met
     /// <param name="limit">The state before the take; null if nothing had been taken.</param>
     /// <param name="taken">The request's own meter after the take.</param>
     /// <param name="cost">The tokens that were taken.</param>
-    /// <param name="time">The present.</param>
-    internal static RateLimit AfterTake(RateLimit? limit, RateMeter taken, long cost, RateLimitTime time)
+    /// <param name="now">The present, on the shared clock.</param>
+    internal static RateLimit AfterTake(RateLimit? limit, RateMeter taken, long cost, long now)
     {
-        long expiresInMs = taken.At + taken.ResetMs - time.For(taken.Policy);
-        RateMeter own = taken with { KeepUntil = Math.Max(taken.KeepUntil, time.Shared + expiresInMs) };
+        RateMeter own = taken with { KeepUntil = Math.Max(taken.KeepUntil, taken.At + taken.ResetMs) };
         if (limit is null)
         {
-            return new RateLimit(time.Shared, [own]);
+            return new RateLimit(now, [own]);
         }
 
         IEnumerable<RateMeter> others = limit
-            .Meters.Where(meter => !meter.Policy.SharesMeterWith(own.Policy) && meter.KeepUntil > time.Shared)
+            .Meters.Where(meter => !meter.Policy.SharesMeterWith(own.Policy) && meter.KeepUntil > now)
             .OrderByDescending(meter => meter.KeepUntil)
             .Take(MaxMeters - 1)
-            .Select(meter => limit.Advance(meter, time).Charge(cost));
-        return new RateLimit(Math.Max(limit.LastTakenAt, time.Shared), [own, .. others]);
+            .Select(meter => meter.AdvanceTo(now).Charge(cost));
+        return new RateLimit(Math.Max(limit.LastTakenAt, now), [own, .. others]);
     }
 
     /// <summary>The stored meter for a policy; null if there is none.</summary>
     internal RateMeter? Find(RateLimitPolicy policy) => Meters.FirstOrDefault(meter => meter.Policy.SharesMeterWith(policy));
 
     /// <summary>Returns granted tokens to all meters.</summary>
-    internal RateLimit Refund(long cost, RateLimitTime time) =>
+    internal RateLimit Refund(long cost, long now) =>
         this with
         {
-            Meters = [.. Meters.Select(meter => Advance(meter, time).Refund(cost))],
+            Meters = [.. Meters.Select(meter => meter.AdvanceTo(now).Refund(cost))],
         };
 
     /// <summary>Forgets all granted tokens, but keeps reservations: their waiters are still going to use them.</summary>
     /// <returns>Null if there are no reservations.</returns>
-    internal RateLimit? Reset(RateLimitTime time) =>
-        Meters.Any(meter => Advance(meter, time).HasReservations) ? Refund(long.MaxValue, time) : null;
+    internal RateLimit? Reset(long now) =>
+        Meters.Any(meter => meter.AdvanceTo(now).HasReservations) ? Refund(long.MaxValue, now) : null;
 
     /// <summary>Whether any reservation is due earlier than in a previous state, so that waiters must be notified.</summary>
     internal bool HasShiftedSince(RateLimit before) => Meters.Zip(before.Meters).Any(pair => pair.First.ShiftMs != pair.Second.ShiftMs);
 
-    /// <summary>
-    /// Whether all taken tokens have expired, so that the znode can be deleted. Calendar periods end by the wall clock, which might jump
-    /// ahead briefly and make a period look finished. For those, the shared clock must therefore also have reached the meter's
-    /// <see cref="RateMeter.KeepUntil"/>.
-    /// </summary>
-    internal bool IsExpired(RateLimitTime time) =>
-        Meters.All(meter => Advance(meter, time).ResetMs == 0 && (!meter.Policy.IsCalendar || meter.KeepUntil <= time.Shared));
+    /// <summary>Whether all taken tokens have expired, so that the znode can be deleted.</summary>
+    internal bool IsExpired(long now) => Meters.All(meter => meter.AdvanceTo(now).ResetMs == 0);
 
-    private RateMeter Advance(RateMeter meter, RateLimitTime time) =>
-        meter is SlidingWindow { Policy.IsCalendar: true } calendar && time.Wall < calendar.At
-            ? calendar.RewindTo(time.Wall, time.Wall - SinceLastTakeMs(time))
-            : meter.AdvanceTo(time.For(meter.Policy));
-
-    private RateMeter Convert(RateMeter meter, RateLimitPolicy policy, RateLimitTime time)
+    private RateMeter Convert(RateMeter meter, RateLimitPolicy policy, long now)
     {
-        if (meter.Policy.Burst.HasValue == policy.Burst.HasValue && meter.Policy.Period == policy.Period)
+        if (meter.Policy.Burst.HasValue == policy.Burst.HasValue)
         {
-            return Advance(meter.WithPolicy(policy), time);
+            return meter.WithPolicy(policy).AdvanceTo(now);
         }
 
-        // The new policy uses another algorithm or calendar period, so the times of the individual takes cannot be carried over. Treat all
+        // The new policy uses the other algorithm, so the times of the individual takes cannot be carried over. Treat all
         // tokens as taken at the time of the last take, which can only make the limit stricter.
-        long now = time.For(policy);
-        long used = Math.Min(Advance(meter, time).Used, policy.Capacity);
-        return used > 0 ? RateMeter.Unused(policy, now - SinceLastTakeMs(time)).Charge(used).AdvanceTo(now) : RateMeter.Unused(policy, now);
+        long used = Math.Min(meter.AdvanceTo(now).Used, policy.Capacity);
+        return used > 0 ? RateMeter.Unused(policy, Math.Min(now, LastTakenAt)).Charge(used).AdvanceTo(now) : RateMeter.Unused(policy, now);
     }
-
-    private long SinceLastTakeMs(RateLimitTime time) => Math.Max(0, time.Shared - LastTakenAt);
 }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using LockService.Recipes.Preview.Calendars;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
 
@@ -13,9 +12,9 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// <code>
 /// &lt;type&gt; at keepUntil shiftMs limit windowMs &lt;rest&gt;
 ///
-/// type                          rest
-/// b (token bucket)              burst level reservedDivisor reservedMax
-/// w, or a period like day@UTC   leftPeriodAt leftPeriodCost, then for each log entry: age cost
+/// type                 rest
+/// b (token bucket)     burst level reservedDivisor reservedMax
+/// w (sliding window)   for each log entry: age cost
 /// </code>
 /// </remarks>
 internal static class RateLimitKind
@@ -23,14 +22,11 @@ internal static class RateLimitKind
     private const string Bucket = "b";
     private const string Window = "w";
 
-    /// <summary>The end of the year 9000 in Unix milliseconds. Calendar arithmetic throws for dates much later than that.</summary>
-    private const long MaxTime = 221_876_928_000_000;
-
     internal static DocumentKind<RateLimit?, TakeOutcome> Instance { get; } =
         new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome)
         {
             Policy = new PlainPolicy<RateLimit?>(QuotaClass.Existing),
-            IsObsolete = static (limit, shared, wall) => limit!.IsExpired(new RateLimitTime(shared, wall)),
+            IsObsolete = static (limit, now, _) => limit!.IsExpired(now),
         };
 
     private static RateLimit? Read(ReadOnlyMemory<byte> data)
@@ -48,18 +44,17 @@ internal static class RateLimitKind
     private static RateMeter? ReadMeter(string line)
     {
         string[] words = line.Split(' ');
-        CalendarPeriod? period = CalendarPeriod.Parse(words[0]);
         if (
             ParseNumbers(words[1..])
-            is not [>= 0 and < MaxTime and var at, var keepUntil, var shiftMs, > 0 and var limit, var windowMs, .. var rest]
+            is not [>= 0 and var at, var keepUntil, var shiftMs, > 0 and var limit, > 0 and var windowMs, .. var rest]
         )
         {
             return null;
         }
 
-        if (words[0] == Bucket && windowMs > 0 && rest is [> 0 and var burst, var level, var divisor, var max])
+        if (words[0] == Bucket && rest is [> 0 and var burst, var level, var divisor, var max])
         {
-            return new TokenBucket(level, at, new RateLimitPolicy(limit, windowMs, burst, null))
+            return new TokenBucket(level, at, new RateLimitPolicy(limit, windowMs, burst))
             {
                 KeepUntil = keepUntil,
                 ShiftMs = shiftMs,
@@ -67,23 +62,16 @@ internal static class RateLimitKind
             };
         }
 
-        bool isWindow = period is not null || (words[0] == Window && windowMs > 0);
-        if (!isWindow || rest is not [var leftAt, var leftCost, .. var pairs] || pairs.Length % 2 != 0)
+        if (words[0] != Window || rest.Length % 2 != 0)
         {
             return null;
         }
 
-        ImmutableArray<LogEntry> log = [.. pairs.Chunk(2).Select(pair => new LogEntry(at - pair[0], pair[1]))];
-        if (log.Any(entry => entry.At is <= -MaxTime or >= MaxTime))
-        {
-            return null;
-        }
-
-        return new SlidingWindow(at, new RateLimitPolicy(limit, windowMs, null, period), log)
+        ImmutableArray<LogEntry> log = [.. rest.Chunk(2).Select(pair => new LogEntry(at - pair[0], pair[1]))];
+        return new SlidingWindow(at, new RateLimitPolicy(limit, windowMs, Burst: null), log)
         {
             KeepUntil = keepUntil,
             ShiftMs = shiftMs,
-            LeftPeriod = new LogEntry(leftAt, leftCost),
         };
     }
 
@@ -108,7 +96,7 @@ internal static class RateLimitKind
         foreach (RateMeter meter in limit.Meters)
         {
             RateLimitPolicy policy = meter.Policy;
-            string type = meter is TokenBucket ? Bucket : policy.Period?.ToString() ?? Window;
+            string type = meter is TokenBucket ? Bucket : Window;
             text.Append(invariant, $"\n{type} {meter.At} {meter.KeepUntil} {meter.ShiftMs} {policy.Limit} {policy.WindowMs}");
             if (meter is TokenBucket bucket)
             {
@@ -116,7 +104,6 @@ internal static class RateLimitKind
             }
             else if (meter is SlidingWindow window)
             {
-                text.Append(invariant, $" {window.LeftPeriod.At} {window.LeftPeriod.Cost}");
                 foreach (LogEntry entry in window.Log)
                 {
                     text.Append(invariant, $" {window.At - entry.At} {entry.Cost}");

@@ -1,8 +1,6 @@
-using System.Text.Json;
 using LockService.Recipes.Counters;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Idempotency;
 using LockService.Store.Instances;
 using LockService.Store.Quotas;
 using LockService.Store.Reads;
@@ -11,7 +9,7 @@ using LockService.Store.Requests;
 namespace LockService.Recipes.Preview.RateLimits;
 
 /// <summary>
-/// Rate limits that hold across all instances. No window or calendar period grants more than the limit; with a burst, no window grants more
+/// Rate limits that hold across all instances. No window grants more than the limit; with a burst, no window grants more
 /// than the limit plus the burst.
 /// </summary>
 /// <remarks>
@@ -42,28 +40,19 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// </remarks>
 internal sealed class RateLimitRecipe
 {
-    /// <summary>The maximum number of limits in one request.</summary>
-    public const int MaxAtOnce = 100;
-
     private readonly DocumentDirectory<RateLimit?, TakeOutcome> _documents;
     private readonly TokenWaits _waits;
-    private readonly CombinedTakeRunner _combinedTakes;
-    private readonly IdempotentRequests _idempotency;
     private readonly SharedClock _sharedClock;
 
     public RateLimitRecipe(
         DocumentDirectories directories,
         TokenWaits waits,
-        CombinedTakeRunner combinedTakes,
-        IdempotentRequests idempotency,
         StoreQuotas quotas,
         SharedClock sharedClock
     )
     {
         _documents = directories.GetOrAdd(RateLimitKind.Instance);
         _waits = waits;
-        _combinedTakes = combinedTakes;
-        _idempotency = idempotency;
         _sharedClock = sharedClock;
         quotas.RegisterCleanup(_documents.Path, _documents.RemoveObsoleteAsync);
     }
@@ -88,7 +77,7 @@ internal sealed class RateLimitRecipe
         DocumentResult<TakeOutcome> taken = await _documents.ChangeAsync(
             name,
             limit =>
-                cancellationToken.IsCancellationRequested ? default : options.ApplyTo(limit.Content, RateLimitTime.Latest(_sharedClock)),
+                cancellationToken.IsCancellationRequested ? default : options.ApplyTo(limit.Content, _sharedClock.Latest),
             endsWrite: false,
             result => result,
             key,
@@ -100,63 +89,14 @@ internal sealed class RateLimitRecipe
         }
 
         TakeOutcome outcome = taken.IsEffective
-            ? (await _waits.WaitUntilDueAsync([(name, options)], [taken.Outcome], refunds, key, cancellationToken))[0]
+            ? await _waits.WaitUntilDueAsync(name, options, taken.Outcome, refunds, key, cancellationToken)
             : taken.Outcome;
         return TakeResult.Of(
             name,
             outcome,
             isAllowed: taken.IsEffective || options.Cost == 0,
-            RateLimitTime.Now(_sharedClock).For(options.Policy)
+            _sharedClock.Now
         );
-    }
-
-    /// <summary>Takes tokens from several limits at the same time: from all of them or from none.</summary>
-    /// <remarks>
-    /// A request that waits has a queue position only in the limit that it has to wait for longest (<see cref="CombinedTake"/>). It can
-    /// therefore be rejected after it has waited, if others have exhausted another of its limits in the meantime.
-    /// </remarks>
-    /// <param name="limits">1 to <see cref="MaxAtOnce"/> limits with distinct names.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting. The reservation is cancelled if possible.</param>
-    /// <returns>One result per limit, in the same order. If any is not allowed, nothing was taken.</returns>
-    /// <inheritdoc cref="TakeAsync" path="/exception"/>
-    public async Task<IReadOnlyList<TakeResult>> TakeAllAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> limits,
-        KeyedRequest? key,
-        CancellationToken cancellationToken
-    )
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        ArgumentOutOfRangeException.ThrowIfZero(limits.Count);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, MaxAtOnce);
-        foreach ((_, TakeOptions options) in limits)
-        {
-            options.ThrowIfInvalid();
-        }
-
-        using RefundListener refunds = await _waits.ListenForRefundsAsync(limits.Max(limit => limit.Options.Wait), cancellationToken);
-        await _sharedClock.KnownAsync(cancellationToken);
-        TakeStep last = await _idempotency.RunAsync(
-            key,
-            (record, deadline) => _combinedTakes.RunAsync(limits, refunds, record, deadline, cancellationToken),
-            outcome => new TakeStep(
-                JsonSerializer.Deserialize(outcome.Json.Span, TakeOutcomeJson.Default.TakeOutcomeArray)!,
-                [.. limits.Select(_ => true)]
-            )
-            {
-                IsTaken = true,
-            }
-        );
-        TakeOutcome[] outcomes = last.IsTaken
-            ? await _waits.WaitUntilDueAsync(limits, last.Outcomes, refunds, key, cancellationToken)
-            : last.Outcomes;
-        return
-        [
-            .. limits.Select(
-                (limit, i) =>
-                    TakeResult.Of(limit.Name, outcomes[i], last.Allows[i], RateLimitTime.Now(_sharedClock).For(limit.Options.Policy))
-            ),
-        ];
     }
 
     /// <summary>Resets a limit: granted tokens are forgotten, and waiters are served earlier in the same order.</summary>
@@ -165,7 +105,7 @@ internal sealed class RateLimitRecipe
     public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellationToken) =>
         _documents.RemovingUnreadableAsync(
             name,
-            () => RefundAsync(name, limit => limit.Reset(RateLimitTime.Latest(_sharedClock)), key, cancellationToken),
+            () => RefundAsync(name, limit => limit.Reset(_sharedClock.Latest), key, cancellationToken),
             true
         );
 
@@ -176,7 +116,7 @@ internal sealed class RateLimitRecipe
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(cost, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(cost, TakeOptions.MaxLimit);
-        return RefundAsync(name, limit => limit.Refund(cost, RateLimitTime.Latest(_sharedClock)), key, cancellationToken);
+        return RefundAsync(name, limit => limit.Refund(cost, _sharedClock.Latest), key, cancellationToken);
     }
 
     /// <summary>Reads a limit under the parameters of the last successful take. The read is linearizable.</summary>
@@ -242,15 +182,14 @@ internal sealed class RateLimitRecipe
     private RateLimitState ToState(string name, RateLimit limit)
     {
         RateLimitPolicy policy = limit.Meters[0].Policy;
-        RateMeter meter = RateLimit.MeterFor(limit, policy, RateLimitTime.Now(_sharedClock));
+        RateMeter meter = RateLimit.MeterFor(limit, policy, _sharedClock.Now);
         return new RateLimitState(
             name,
             policy.Limit,
             TimeSpan.FromMilliseconds(policy.WindowMs),
             policy.Capacity,
             meter.Remaining,
-            TimeSpan.FromMilliseconds(meter.ResetMs),
-            policy.Period
+            TimeSpan.FromMilliseconds(meter.ResetMs)
         );
     }
 }

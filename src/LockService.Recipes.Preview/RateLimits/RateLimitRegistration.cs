@@ -11,7 +11,6 @@ internal static class RateLimitRegistration
     {
         services.AddRecipe<RateLimitRecipe>();
         services.AddSingleton<TokenWaits>();
-        services.AddSingleton<CombinedTakeRunner>();
         services.AddSweep<RateLimitRecipe>("the limits", limits => limits.SweepAsync, PreviewFeatures.RateLimits);
     }
 }

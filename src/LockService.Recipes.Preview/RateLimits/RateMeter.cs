@@ -3,7 +3,7 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// <summary>
 /// The tokens taken from a rate limit as one policy counts them: an immutable <see cref="SlidingWindow"/> or <see cref="TokenBucket"/>.
 /// </summary>
-/// <param name="At">The time that the meter describes, on the policy's clock.</param>
+/// <param name="At">The time that the meter describes, on the shared clock.</param>
 /// <param name="Policy">The policy of the last request that used this meter.</param>
 internal abstract record RateMeter(long At, RateLimitPolicy Policy)
 {
@@ -46,7 +46,7 @@ internal abstract record RateMeter(long At, RateLimitPolicy Policy)
     /// </summary>
     internal abstract RateMeter AdvanceTo(long now);
 
-    /// <summary>Carries the state over to another policy of the same algorithm and calendar period.</summary>
+    /// <summary>Carries the state over to another policy of the same algorithm.</summary>
     internal abstract RateMeter WithPolicy(RateLimitPolicy policy);
 
     /// <summary>How long a request for this many tokens must wait, behind all earlier reservations.</summary>

@@ -4,15 +4,12 @@ namespace LockService.Recipes.Preview.RateLimits;
 
 /// <summary>A sliding window log: no window grants more than the limit, wherever the window starts.</summary>
 /// <remarks>
-/// <para>
 /// The log lists when tokens were taken. A waiter's reservation is an entry with a time in the future. To bound the log's size, time is
 /// divided into slices of 1/32 of the window, and once there are more than 32 entries, those in the same slice are merged, as in Figma's
 /// sliding window counters ("An alternative approach to rate limiting", 2017). A merged entry gets the latest of their times, so tokens may
 /// expire up to one slice late, but never early.
-/// </para>
-/// <para>A calendar period uses the same log with one entry per period, dated at the start of the period.</para>
 /// </remarks>
-/// <param name="At">The time that the meter describes, on the policy's clock.</param>
+/// <param name="At">The time that the meter describes, on the shared clock.</param>
 /// <param name="Policy">The policy, which has no burst.</param>
 /// <param name="Log">The entries that still count, oldest first.</param>
 internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableArray<LogEntry> Log) : RateMeter(At, Policy)
@@ -23,12 +20,6 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
     /// The log length beyond which reservations are merged too. Merged reservations can no longer be cancelled individually.
     /// </summary>
     private const int MaxEntriesWithReservations = 4 * MaxEntries;
-
-    /// <summary>
-    /// The log entry of the calendar period that the wall clock most recently moved out of. It is kept in case the clock was wrong: if the
-    /// clock jumps to tomorrow and is then corrected, this entry restores today's count, so that today's limit is not granted twice.
-    /// </summary>
-    internal LogEntry LeftPeriod { get; init; }
 
     internal override long Remaining => HasReservations ? 0 : Math.Max(0, Policy.Limit - Used);
 
@@ -47,37 +38,7 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
             expired++;
         }
 
-        SlidingWindow advanced = this with { At = time, Log = expired == 0 ? Log : Log[expired..] };
-        if (Policy.Period is not { } period || time < period.EndOf(At))
-        {
-            return advanced;
-        }
-
-        advanced = advanced with { LeftPeriod = expired > 0 ? Log[expired - 1] : default };
-        return LeftPeriod.Cost > 0 && LeftPeriod.At == period.StartOf(time) ? advanced.Charge(LeftPeriod.Cost) : advanced;
-    }
-
-    /// <summary>
-    /// Moves a calendar meter back after the wall clock has stepped back. Without this it would be stuck in a future period.
-    /// </summary>
-    /// <param name="now">The wall clock, which is before <see cref="RateMeter.At"/>.</param>
-    /// <param name="lastTakenAt">When the last take happened, according to the corrected clock.</param>
-    internal SlidingWindow RewindTo(long now, long lastTakenAt)
-    {
-        long start = EntryTime(now);
-        long leftStart = EntryTime(At);
-        if (start == leftStart)
-        {
-            return this with { At = now };
-        }
-
-        long cost = (LeftPeriod.At == start ? LeftPeriod.Cost : 0) + (lastTakenAt >= start ? Used : 0);
-        return this with
-        {
-            At = now,
-            Log = cost > 0 ? [new LogEntry(start, cost)] : [],
-            LeftPeriod = Log.FirstOrDefault(entry => entry.At == leftStart),
-        };
+        return this with { At = time, Log = expired == 0 ? Log : Log[expired..] };
     }
 
     internal override RateMeter WithPolicy(RateLimitPolicy policy) => this with { Policy = policy };
@@ -88,9 +49,9 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
         return Math.Max(lastDue, WhenAtMost(Log.AsSpan(), Policy.Limit - cost)) - At;
     }
 
-    internal override RateMeter Take(long cost) => Add(new LogEntry(EntryTime(At + WaitFor(cost)), cost));
+    internal override RateMeter Take(long cost) => Add(new LogEntry(At + WaitFor(cost), cost));
 
-    internal override RateMeter Charge(long cost) => Add(new LogEntry(EntryTime(At), cost));
+    internal override RateMeter Charge(long cost) => Add(new LogEntry(At, cost));
 
     internal override RateMeter Refund(long cost)
     {
@@ -117,7 +78,7 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
         long shift = MaxShift(granted, reserved);
         return this with
         {
-            Log = [.. granted, .. reserved.Select(entry => entry with { At = EntryTime(entry.At - shift) })],
+            Log = [.. granted, .. reserved.Select(entry => entry with { At = entry.At - shift })],
             ShiftMs = ShiftMs + shift,
         };
     }
@@ -147,11 +108,6 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
 
         return sum;
     }
-
-    /// <summary>
-    /// The timestamp of the log entry for a grant: the start of its calendar period, or the grant time itself for a window.
-    /// </summary>
-    private long EntryTime(long grantedAt) => Policy.Period?.StartOf(grantedAt) ?? grantedAt;
 
     private SlidingWindow Add(LogEntry entry)
     {
@@ -231,6 +187,6 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
 }
 
 /// <summary>An entry in the log of a <see cref="SlidingWindow"/>.</summary>
-/// <param name="At">When the tokens were or will be granted; for a calendar period, its start.</param>
+/// <param name="At">When the tokens were or will be granted.</param>
 /// <param name="Cost">The number of tokens.</param>
 internal readonly record struct LogEntry(long At, long Cost);

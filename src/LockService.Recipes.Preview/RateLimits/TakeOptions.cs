@@ -1,4 +1,3 @@
-using LockService.Recipes.Preview.Calendars;
 using LockService.Store.Documents;
 
 namespace LockService.Recipes.Preview.RateLimits;
@@ -23,17 +22,11 @@ public sealed record TakeOptions
     /// </summary>
     public long Cost { get; init; } = 1;
 
-    /// <summary>The tokens per window or period. Range 1 to <see cref="MaxLimit"/>.</summary>
+    /// <summary>The tokens per window. Range 1 to <see cref="MaxLimit"/>.</summary>
     public required long Limit { get; init; }
 
-    /// <summary>
-    /// The length of the window. Range <see cref="ShortestWindow"/> to <see cref="LongestWindow"/>. Default zero, which requires a
-    /// <see cref="Period"/>.
-    /// </summary>
-    public TimeSpan Window { get; init; }
-
-    /// <summary>The calendar period to use instead of a window. Default: none.</summary>
-    public CalendarPeriod? Period { get; init; }
+    /// <summary>The length of the window. Range <see cref="ShortestWindow"/> to <see cref="LongestWindow"/>.</summary>
+    public required TimeSpan Window { get; init; }
 
     /// <summary>
     /// Makes the limit a token bucket of this capacity. Range 1 to <see cref="MaxLimit"/>. Default null, for a sliding window.
@@ -43,7 +36,7 @@ public sealed record TakeOptions
     /// <summary>How long to wait if too few tokens are available. Default zero, range 0 to 10 min.</summary>
     public TimeSpan Wait { get; init; }
 
-    internal RateLimitPolicy Policy => new(Limit, (long)Window.TotalMilliseconds, Burst, Period);
+    internal RateLimitPolicy Policy => new(Limit, (long)Window.TotalMilliseconds, Burst);
 
     internal void ThrowIfInvalid()
     {
@@ -53,32 +46,22 @@ public sealed record TakeOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Burst ?? 1, MaxLimit);
         ArgumentOutOfRangeException.ThrowIfLessThan(Cost, 0);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Cost, Burst ?? Limit);
-        if (Period is null)
-        {
-            ArgumentOutOfRangeException.ThrowIfLessThan(Window, ShortestWindow);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(Window, LongestWindow);
-        }
-        else if (Burst is not null || Window != TimeSpan.Zero)
-        {
-            throw new ArgumentException("A calendar period cannot be combined with a window or a burst.");
-        }
-
+        ArgumentOutOfRangeException.ThrowIfLessThan(Window, ShortestWindow);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Window, LongestWindow);
         ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Wait, TimeSpan.FromMinutes(10));
     }
 
-    internal bool Allows(TakeOutcome outcome) => Cost == 0 || outcome.WaitMs <= Wait.TotalMilliseconds;
-
     /// <summary>Decides the take. It is effective if tokens were taken or reserved.</summary>
-    internal Decision<RateLimit?, TakeOutcome> ApplyTo(RateLimit? limit, RateLimitTime time)
+    internal Decision<RateLimit?, TakeOutcome> ApplyTo(RateLimit? limit, long now)
     {
-        RateMeter meter = RateLimit.MeterFor(limit, Policy, time);
+        RateMeter meter = RateLimit.MeterFor(limit, Policy, now);
         long waitMs = meter.WaitFor(Cost);
         bool isTaken = Cost > 0 && waitMs <= Wait.TotalMilliseconds;
         if (isTaken)
         {
             meter = meter.Take(Cost);
-            limit = RateLimit.AfterTake(limit, meter, Cost, time);
+            limit = RateLimit.AfterTake(limit, meter, Cost, now);
         }
 
         return new(isTaken, limit, new TakeOutcome(meter.Remaining, waitMs, meter.ResetMs, meter.At + waitMs, meter.ShiftMs));

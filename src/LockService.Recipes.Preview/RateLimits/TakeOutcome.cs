@@ -6,7 +6,7 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// <param name="Remaining">The tokens that could be taken without waiting after this take.</param>
 /// <param name="WaitMs">How long the caller must wait; for a rejected take, how long it would have had to wait.</param>
 /// <param name="ResetMs">The time from the decision until no token counts any more.</param>
-/// <param name="DueAt">When the wait ends, on the policy's clock.</param>
+/// <param name="DueAt">When the wait ends, on the shared clock.</param>
 /// <param name="ShiftMs">The meter's <see cref="RateMeter.ShiftMs"/> at the decision.</param>
 [method: JsonConstructor]
 internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long ResetMs, long DueAt, long ShiftMs)
@@ -22,12 +22,12 @@ internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long Re
     /// <summary>Applies the refunds that have happened since the decision.</summary>
     /// <param name="limit">The current state; null if the limit was deleted, which happens only when no reservation is left.</param>
     /// <param name="policy">The policy of the take.</param>
-    /// <param name="time">The present.</param>
-    internal TakeOutcome Refresh(RateLimit? limit, RateLimitPolicy policy, RateLimitTime time)
+    /// <param name="now">The present, on the shared clock.</param>
+    internal TakeOutcome Refresh(RateLimit? limit, RateLimitPolicy policy, long now)
     {
         if (limit is null)
         {
-            return this with { DueAt = Math.Min(DueAt, time.For(policy)) };
+            return this with { DueAt = Math.Min(DueAt, now) };
         }
 
         if (limit.Find(policy) is not { } meter || meter.ShiftMs <= ShiftMs)
@@ -37,7 +37,7 @@ internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long Re
 
         return this with
         {
-            Remaining = RateLimit.MeterFor(limit, policy, time).Remaining,
+            Remaining = RateLimit.MeterFor(limit, policy, now).Remaining,
             DueAt = DueAtIn(meter),
             ShiftMs = meter.ShiftMs,
         };
@@ -46,5 +46,4 @@ internal readonly record struct TakeOutcome(long Remaining, long WaitMs, long Re
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(TakeOutcome))]
-[JsonSerializable(typeof(TakeOutcome[]))]
 internal sealed partial class TakeOutcomeJson : JsonSerializerContext;

@@ -1,8 +1,6 @@
-using LockService.Recipes.Preview.Calendars;
-
 namespace LockService.Recipes.Preview.RateLimits;
 
-/// <summary>The result of a take from one rate limit.</summary>
+/// <summary>The result of a take from a rate limit.</summary>
 /// <param name="Name">The name of the limit.</param>
 /// <param name="IsAllowed">False if the tokens were not available within the wait. Nothing was taken then.</param>
 /// <param name="Remaining">The tokens that can now be taken without waiting.</param>
@@ -22,18 +20,16 @@ public sealed record TakeResult(string Name, bool IsAllowed, long Remaining, Tim
 
 /// <summary>The current state of a rate limit, under the parameters of the last successful take.</summary>
 /// <param name="Name">The name of the limit.</param>
-/// <param name="Limit">The tokens per window or period.</param>
-/// <param name="Window">The length of the window; zero for a calendar period.</param>
+/// <param name="Limit">The tokens per window.</param>
+/// <param name="Window">The length of the window.</param>
 /// <param name="Burst">The most tokens that can be taken at once: the burst, or the limit if there is no burst.</param>
 /// <param name="Remaining">The tokens that can be taken without waiting.</param>
 /// <param name="Reset">The time until the whole limit is available again, if nothing more is taken.</param>
-/// <param name="Period">The calendar period; null for a window.</param>
 public sealed record RateLimitState(
     string Name,
     long Limit,
     TimeSpan Window,
     long Burst,
     long Remaining,
-    TimeSpan Reset,
-    CalendarPeriod? Period
+    TimeSpan Reset
 );

@@ -43,25 +43,25 @@ internal sealed class TokenWaits(
         );
 
     /// <summary>
-    /// Waits until all tokens are due, and cancels the reservations if a caller without an idempotency key leaves (steps 2 and 3 in the
+    /// Waits until the tokens are due, and cancels the reservation if a caller without an idempotency key leaves (steps 2 and 3 in the
     /// remarks of <see cref="RateLimitRecipe"/>). Even a take without a reservation may wait briefly, until the lower bound of the shared
     /// clock reaches the time at which the take was decided.
     /// </summary>
-    /// <returns>The outcomes, updated for refunds.</returns>
-    internal async Task<TakeOutcome[]> WaitUntilDueAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> limits,
-        TakeOutcome[] outcomes,
+    /// <returns>The outcome, updated for refunds.</returns>
+    internal async Task<TakeOutcome> WaitUntilDueAsync(
+        string name,
+        TakeOptions take,
+        TakeOutcome outcome,
         RefundListener refunds,
         KeyedRequest? key,
         CancellationToken cancellationToken
     )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.Draining);
-        long started = clock.GetTimestamp();
 
-        // A retry with the same idempotency key re-reads its due times first, because a refund may have happened between the attempts.
+        // A retry with the same idempotency key re-reads its due time first, because a refund may have happened between the attempts.
         bool mustRefresh = key is { Replayed: true };
-        long remainingMs = RemainingMs();
+        long remainingMs = outcome.DueAt - sharedClock.Now;
         while (remainingMs > 0)
         {
             WorkSlot.Release();
@@ -69,12 +69,12 @@ internal sealed class TokenWaits(
             mustRefresh = false;
             if (wasRefunded)
             {
-                outcomes = await RefreshAsync(limits, outcomes, stop.Token);
+                outcome = await RefreshAsync(name, take.Policy, outcome, stop.Token);
             }
 
             if (stop.IsCancellationRequested)
             {
-                bool isUndone = key is null && await TryCancelReservationsAsync(limits, outcomes);
+                bool isUndone = key is null && await TryCancelReservationAsync(name, take, outcome);
                 cancellationToken.ThrowIfCancellationRequested();
                 throw isUndone
                     ? new DrainingException()
@@ -82,7 +82,7 @@ internal sealed class TokenWaits(
             }
 
             long waitedMs = remainingMs;
-            remainingMs = RemainingMs();
+            remainingMs = outcome.DueAt - sharedClock.Now;
             if (!wasRefunded && remainingMs > Math.Min(waitedMs / 2, MaxExtraWaitMs))
             {
                 // The local timer has run for the whole wait, but the shared clock is still far from the due time. It has therefore
@@ -91,70 +91,29 @@ internal sealed class TokenWaits(
             }
         }
 
-        return outcomes;
-
-        long RemainingMs()
-        {
-            RateLimitTime now = RateLimitTime.Now(sharedClock);
-            long elapsedMs = (long)clock.GetElapsedTime(started).TotalMilliseconds;
-            long longest = 0;
-            for (int i = 0; i < limits.Count; i++)
-            {
-                // A cost of 0 only reads the limit, so do not wait for it. Its outcome still has a due time, which can be up to a month
-                // away if more than the limit has already been taken.
-                if (limits[i].Options.Cost == 0)
-                {
-                    continue;
-                }
-
-                RateLimitPolicy policy = limits[i].Options.Policy;
-                long untilDueMs = outcomes[i].DueAt - now.For(policy);
-
-                // Calendar limits are due by the wall clock, which can step back. So that this cannot extend the wait, cap it at what is
-                // left of the original wait on the monotonic clock.
-                longest = Math.Max(longest, policy.IsCalendar ? Math.Min(untilDueMs, outcomes[i].WaitMs - elapsedMs) : untilDueMs);
-            }
-
-            return longest;
-        }
+        return outcome;
     }
 
-    private async Task<TakeOutcome[]> RefreshAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> limits,
-        TakeOutcome[] outcomes,
-        CancellationToken cancellationToken
-    )
+    private async Task<TakeOutcome> RefreshAsync(string name, RateLimitPolicy policy, TakeOutcome outcome, CancellationToken cancellationToken)
     {
         try
         {
-            DocumentNode<RateLimit?>[] documents = await Task.WhenAll(
-                limits.Select(limit => _documents.GetAsync(limit.Name, cancellationToken))
-            );
-            return
-            [
-                .. outcomes.Select(
-                    (outcome, i) => outcome.Refresh(documents[i].Content, limits[i].Options.Policy, RateLimitTime.Now(sharedClock))
-                ),
-            ];
+            DocumentNode<RateLimit?> document = await _documents.GetAsync(name, cancellationToken);
+            return outcome.Refresh(document.Content, policy, sharedClock.Now);
         }
         catch (Exception e) when (e is StoreUnavailableException or OperationCanceledException)
         {
-            // The original due times are still valid, although they may be later than necessary.
-            return outcomes;
+            // The original due time is still valid, although it may be later than necessary.
+            return outcome;
         }
     }
 
-    /// <returns>False if a reservation may have stayed.</returns>
-    private async Task<bool> TryCancelReservationsAsync(IReadOnlyList<(string Name, TakeOptions Options)> limits, TakeOutcome[] outcomes)
+    /// <returns>False if the reservation may have stayed.</returns>
+    private async Task<bool> TryCancelReservationAsync(string name, TakeOptions take, TakeOutcome outcome)
     {
         try
         {
-            DocumentResult<TakeOutcome>[] results = await Task.WhenAll(
-                limits.Zip(outcomes, (limit, outcome) =>
-                    _documents.CompensateAsync(limit.Name, document => limit.Options.Undo(document.Content, outcome))
-                )
-            );
-            return Array.TrueForAll(results, result => result.IsEffective);
+            return (await _documents.CompensateAsync(name, document => take.Undo(document.Content, outcome))).IsEffective;
         }
         catch (CoordinationException)
         {
@@ -165,7 +124,7 @@ internal sealed class TokenWaits(
 
 /// <summary>
 /// One request's subscription to refund notifications. All limits share one notification znode, so a notification only means that some
-/// limit had a refund, and the request must re-read its own limits.
+/// limit had a refund, and the request must re-read its own limit.
 /// </summary>
 /// <param name="listener">Null for a request that does not wait; it is never notified.</param>
 internal sealed class RefundListener(FeedRegistry<DocumentEvent>.Listener? listener) : IDisposable

@@ -90,7 +90,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     [InlineData("GET", "/v1/elections", "read elections/*")]
     [InlineData("POST", "/v1/semaphores/a/acquire", "use semaphores/a")]
     [InlineData("PUT", "/v1/semaphores/a", "admin semaphores/a")]
-    [InlineData("POST", "/v1/rate-limits/take", "use rate-limits/*")]
+    [InlineData("POST", "/v1/rate-limits/a/take", "use rate-limits/a")]
     [InlineData("PUT", "/v1/config/a", "use config/a")]
     [InlineData("DELETE", "/v1/config/a", "admin config/a")]
     [InlineData("GET", "/v1/status", "read service/*")]

@@ -350,24 +350,14 @@ internal sealed class BaselineScript(Caller caller)
         var window = new { limit = 5, windowMs = 24 * HourMs };
         var bucket = new
         {
-            limits = new[]
-            {
-                new
-                {
-                    name = "bucket",
-                    limit = 1,
-                    burst = 5,
-                    windowMs = 24 * HourMs,
-                },
-            },
+            limit = 1,
+            burst = 5,
+            windowMs = 24 * HourMs,
         };
-        var monthly = new { limit = 5, period = "month" };
         await NowAndRetryAsync("POST /v1/rate-limits/window/take", window);
-        await NowAndRetryAsync("POST /v1/rate-limits/take", bucket);
-        await NowAsync("POST /v1/rate-limits/monthly/take", monthly);
+        await NowAndRetryAsync("POST /v1/rate-limits/bucket/take", bucket);
         Later(200, "POST /v1/rate-limits/window/take", window);
-        Later(200, "POST /v1/rate-limits/take", bucket);
-        Later(200, "POST /v1/rate-limits/monthly/take", monthly, "remaining");
+        Later(200, "POST /v1/rate-limits/bucket/take", bucket);
     }
 
     private static Exchange Describe(string request, object? body) => new(request, body is null ? null : JsonSerializer.Serialize(body));

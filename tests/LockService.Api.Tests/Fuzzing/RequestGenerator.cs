@@ -32,8 +32,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
 
     private static readonly Dictionary<string, string[]> s_strings = new()
     {
-        ["timeZone"] = ["UTC", "Europe/Dublin", "europe/berlin", "Australia/Lord_Howe"],
-        ["period"] = ["day", "month"],
         ["prefix"] = ["", "a", "a/", "ann+shop@example.com 5%"],
         ["since"] = ["2020-01-01T00:00:00Z"],
         ["until"] = ["2999-01-01T00:00:00Z"],
@@ -46,8 +44,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         ["EnqueueRequest"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["EnqueueOperation"] = ["body priority? delayMs? ttlMs? deduplicationKey? groupId?", "messages"],
         ["ChangeMessageRequest"] = ["delayMs priority?", "priority"],
-        ["TakeRateLimitRequest"] = ["windowMs burst?", "period timeZone?"],
-        ["RateLimitToTake"] = ["windowMs burst?", "period timeZone?"],
         ["ReadOperation"] = ["counter", "config", "lock"],
         ["TransactionConditionRequest"] = ["lease", "counter atLeast atMost?", "counter equals", "config etag", "election term"],
         ["TransactionOperationRequest"] =

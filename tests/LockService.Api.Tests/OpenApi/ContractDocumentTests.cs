@@ -191,10 +191,7 @@ public sealed class ContractDocumentTests(ServiceFixture fixture) : IClassFixtur
             {
                 var body = operation["requestBody"]!["content"]!["application/json"]!["example"]!.DeepClone().AsObject();
                 body[member] = null;
-                if (
-                    (body.Count == 1 && operation["requestBody"]!["required"] is not null)
-                    || (path, member) is ("/v1/schedules/{name}", "cron") or ("/v1/rate-limits/{name}/take", "windowMs")
-                )
+                if (body.Count == 1 && operation["requestBody"]!["required"] is not null)
                 {
                     // This request has no required field, but needs one of several.
                     continue;

@@ -122,28 +122,13 @@ public class NameTests(ServiceFixture fixture)
         );
 
     [Fact]
-    public async Task Rate_limit_headers_stay_well_formed_and_short_with_any_names()
+    public async Task Rate_limit_headers_stay_well_formed_with_any_name()
     {
-        string name = $"{Guid.NewGuid():n}\", \"forged\";r=0\\";
-        JsonNode[] limits =
-        [
-            .. Enumerable
-                .Range(0, 100)
-                .Select(i => new JsonObject
-                {
-                    ["name"] = $"{name}{i}",
-                    ["limit"] = 2,
-                    ["windowMs"] = 60_000,
-                }),
-        ];
+        string name = Uri.EscapeDataString($"{Guid.NewGuid():n}\", \"forged\";r=0\\");
 
-        Answer taken = await fixture.Caller.PostAsync(
-            "/v1/rate-limits/take",
-            new JsonObject { ["limits"] = new JsonArray(limits) }.ToJsonString()
-        );
+        Answer taken = await fixture.Caller.PostAsync($"/v1/rate-limits/{name}/take", """{"limit":2,"windowMs":60000}""");
 
-        Assert.StartsWith($"\"{Uri.EscapeDataString(name)}0\";r=1;", taken.Expect(200).Headers["RateLimit"], StringComparison.Ordinal);
-        Assert.InRange(taken.Headers["RateLimit"].Length + taken.Headers["RateLimit-Policy"].Length, 1, 3_000);
+        Assert.StartsWith($"\"{name}\";r=1;", taken.Expect(200).Headers["RateLimit"], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,7 +6,6 @@ using LockService.Api.Requests;
 using LockService.Contracts;
 using LockService.Contracts.Locks;
 using LockService.Contracts.Preview.Once;
-using LockService.Contracts.Preview.RateLimits;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Contracts.Queues;
 using LockService.Contracts.Validation;

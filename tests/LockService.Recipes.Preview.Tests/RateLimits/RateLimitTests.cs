@@ -233,63 +233,6 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal([99L, 9, 8, 47, 4, 94], left);
     }
 
-    [Fact]
-    public async Task Take_from_several_limits_is_all_or_nothing()
-    {
-        RateLimitRecipe one = _instances.Start().RateLimits;
-        RateLimitRecipe two = _instances.Start().RateLimits;
-        await two.TakeAsync("b", s_slow with { Cost = 4 }, null, default);
-
-        IReadOnlyList<TakeResult> taken = await one.TakeAllAsync([("b", s_slow), ("a", s_slow with { Cost = 2 })], null, default);
-        IReadOnlyList<TakeResult> rejected = await two.TakeAllAsync([("a", s_slow), ("b", s_slow)], null, default);
-        TakeOptions none = s_slow with { Cost = 0 };
-        IReadOnlyList<TakeResult> looked = await two.TakeAllAsync([("a", none), ("b", none)], null, default);
-
-        Assert.Equal([("b", true, 0L), ("a", true, 3)], taken.Select(limit => (limit.Name, limit.IsAllowed, limit.Remaining)));
-        Assert.Equal([("a", true, 3L), ("b", false, 0)], rejected.Select(limit => (limit.Name, limit.IsAllowed, limit.Remaining)));
-        Assert.Equal([3L, 0], looked.Select(limit => limit.Remaining));
-        Assert.Equal(3, (await one.GetAsync("a", default))!.Remaining);
-    }
-
-    [Fact]
-    public async Task Take_from_several_limits_does_not_wait_for_an_overdrawn_limit_that_it_only_reads()
-    {
-        RateLimitRecipe limits = _instances.Start().RateLimits;
-        var monthly = new TakeOptions { Limit = 5, Window = TimeSpan.FromDays(30) };
-        await limits.TakeAsync("overdrawn", monthly with { Cost = 5 }, null, default);
-
-        IReadOnlyList<TakeResult> results = await Eventually.CompletesAsync(
-            "the take returns",
-            limits.TakeAllAsync([("other", monthly), ("overdrawn", monthly with { Limit = 1, Cost = 0 })], null, default)
-        );
-
-        Assert.Equal([(true, 4L), (true, 0L)], results.Select(result => (result.IsAllowed, result.Remaining)));
-    }
-
-    [Fact]
-    public async Task Takes_that_name_the_same_limits_in_different_orders_do_not_deadlock()
-    {
-        RateLimitRecipe[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
-        TakeOptions options = s_slow with { Limit = 60, Burst = 60 };
-
-        IReadOnlyList<TakeResult>[] taken = await Eventually.CompletesAsync(
-            "all takes complete",
-            Task.WhenAll(
-                Enumerable
-                    .Range(0, 60)
-                    .Select(i =>
-                        all[i % 2]
-                            .TakeAllAsync(i % 3 == 0 ? [("x", options), ("y", options)] : [("y", options), ("x", options)], null, default)
-                    )
-            )
-        );
-
-        Assert.All(taken, results => Assert.All(results, result => Assert.True(result.IsAllowed)));
-        Assert.All(await Task.WhenAll(all[0].GetAsync("x", default), all[1].GetAsync("y", default)), limit =>
-            Assert.Equal(0, limit!.Remaining)
-        );
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -312,7 +255,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             now += random.Next(4) == 0 ? random.Next(500) : random.Next(3);
             TakeOptions taking = options with { Cost = random.Next(1, 6) };
             // The clocks of the instances differ slightly.
-            Decision<RateLimit?, TakeOutcome> taken = taking.ApplyTo(level, new RateLimitTime(now - random.Next(2), 0));
+            Decision<RateLimit?, TakeOutcome> taken = taking.ApplyTo(level, now - random.Next(2));
             if (taken.IsEffective)
             {
                 level = taken.Content;

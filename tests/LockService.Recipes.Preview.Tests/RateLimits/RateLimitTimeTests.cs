@@ -2,6 +2,7 @@ using LockService.Recipes.Preview.RateLimits;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Sweeping;
 using LockService.Testing.Histories;
@@ -160,6 +161,33 @@ public sealed class RateLimitTimeTests
             );
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Shutdown_reports_an_unknown_outcome_to_a_waiter_whose_reservation_stays(bool hasKey) =>
+        Scenario.RunAsync(async site =>
+        {
+            (Coordination going, Coordination staying) = (site.Start(), site.Start());
+            var bucket = new TakeOptions
+            {
+                Limit = 1,
+                Window = TimeSpan.FromSeconds(10),
+                Burst = 1,
+                Wait = TimeSpan.FromMinutes(1),
+            };
+            await going.RateLimits.TakeAsync("r", bucket, null, default);
+            Task waiting = going.RateLimits.TakeAsync("r", bucket, hasKey ? TestKeys.Request("k") : null, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            // A token bucket can only cancel its last reservation.
+            Task behind = staying.RateLimits.TakeAsync("r", bucket, null, default);
+            await site.PassAsync(TimeSpan.FromSeconds(3));
+            going.Drain();
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
+            await behind;
+        });
+
     [Fact]
     public Task Sweep_keeps_an_hourly_count_after_a_take_with_a_shorter_window() =>
         Scenario.RunAsync(async site =>
@@ -205,14 +233,14 @@ public sealed class RateLimitTimeTests
             for (int i = 0; i < 40; i++)
             {
                 now += random.Next(300);
-                if (i == 20 && level!.Reset(new RateLimitTime(now, 0)) is { } reset)
+                if (i == 20 && level!.Reset(now) is { } reset)
                 {
                     taken.RemoveAll(take => take.Outcome.DueAt <= now);
                     (level, removed) = (reset, now);
                 }
 
                 TakeOptions taking = options with { Cost = unit * random.Next(1, most + 1) };
-                Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(level, new RateLimitTime(now, 0));
+                Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(level, now);
                 if (applied.IsEffective)
                 {
                     level = applied.Content;

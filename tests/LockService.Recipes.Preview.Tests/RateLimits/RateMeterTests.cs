@@ -1,4 +1,3 @@
-using LockService.Recipes.Preview.Calendars;
 using LockService.Recipes.Preview.RateLimits;
 using LockService.Store.Documents;
 using Xunit;
@@ -200,10 +199,10 @@ public sealed class RateMeterTests
     }
 
     [Fact]
-    public void Exhausted_limit_stays_exhausted_after_takes_with_a_different_window_burst_or_period()
+    public void Exhausted_limit_stays_exhausted_after_takes_with_a_different_window_or_burst()
     {
         var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
-        TakeOptions[] slow = [hourly, hourly with { Burst = 3 }, new() { Limit = 3, Period = CalendarPeriod.Of("day", "UTC") }];
+        TakeOptions[] slow = [hourly, hourly with { Burst = 3 }];
         TakeOptions[] other =
         [
             s_ten,
@@ -215,7 +214,6 @@ public sealed class RateMeterTests
             {
                 Burst = 100,
             },
-            new() { Limit = 100, Period = CalendarPeriod.Of("month", "Asia/Tokyo") },
         ];
         foreach ((TakeOptions first, TakeOptions second) in slow.SelectMany(first => other.Select(second => (first, second))))
         {
@@ -274,7 +272,7 @@ public sealed class RateMeterTests
     {
         foreach (
             TakeOptions options in (TakeOptions[])
-                [s_ten, s_ten with { Burst = 5 }, new() { Limit = 10, Period = CalendarPeriod.Of("month", "Europe/Berlin") }]
+                [s_ten, s_ten with { Burst = 5 }]
         )
         {
             var limit = new Driver(options) { Now = 1_800_000_000_000 };
@@ -309,8 +307,6 @@ public sealed class RateMeterTests
 
         internal RateMeter Meter => State!.Meters[0];
 
-        private RateLimitTime Time => new(Now, Now);
-
         /// <summary>
         /// The grants since the last reset. If a reset moved a due time into the past, the grant is dated at the time of the reset.
         /// </summary>
@@ -320,7 +316,7 @@ public sealed class RateMeterTests
         internal bool Take(long cost, long waitMs)
         {
             TakeOptions taking = Options with { Cost = cost, Wait = TimeSpan.FromMilliseconds(waitMs) };
-            Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(State, Time);
+            Decision<RateLimit?, TakeOutcome> applied = taking.ApplyTo(State, Now);
             State = applied.Content;
             if (applied.IsEffective)
             {
@@ -362,7 +358,7 @@ public sealed class RateMeterTests
         internal void GiveBack(long cost)
         {
             Settle();
-            State = State!.Refund(cost, Time);
+            State = State!.Refund(cost, Now);
         }
 
         internal void Remove()
@@ -370,7 +366,7 @@ public sealed class RateMeterTests
             AssertNeverMoreThanTheLimit();
             _taken.RemoveAll(take => take.Outcome.DueAtIn(Meter) <= Now);
             _before.Clear();
-            State = State?.Reset(Time);
+            State = State?.Reset(Now);
             _from = Now;
         }
 

@@ -30,7 +30,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
     public enum Change
     {
         Take,
-        TakeAll,
         Pass,
         Publish,
         Put,
@@ -42,8 +41,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
     [Theory]
     [InlineData(Change.Take, false)]
     [InlineData(Change.Take, true)]
-    [InlineData(Change.TakeAll, false)]
-    [InlineData(Change.TakeAll, true)]
     [InlineData(Change.Pass, false)]
     [InlineData(Change.Pass, true)]
     [InlineData(Change.Publish, false)]
@@ -70,7 +67,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                     default
                 );
                 await elsewhere.RateLimits.TakeAsync("a", s_slow, null, default);
-                await elsewhere.RateLimits.TakeAsync("b", s_slow, null, default);
                 await elsewhere.Fences.PassAsync("f", 1, null, default);
                 var asked = new AcquireOptions { Owner = "loader", Ttl = TimeSpan.FromMinutes(5) };
                 string lease = Assert.IsType<OnceResult.Loader>(await elsewhere.Once.GetAsync("v", asked, default)).Grant.LeaseId;
@@ -84,9 +80,8 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                 Assert.True(await Eventually.CompletesAsync("the call completes", call), "the call was rejected");
                 switch (change)
                 {
-                    case Change.Take or Change.TakeAll:
+                    case Change.Take:
                         Assert.Equal(3, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
-                        Assert.Equal(change == Change.Take ? 4 : 3, (await elsewhere.RateLimits.GetAsync("b", default))!.Remaining);
                         break;
                     case Change.Pass:
                         Assert.Equal(7, await elsewhere.Fences.GetAsync("f", default));
@@ -122,7 +117,7 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                 {
                     Assert.True(await CallAsync(elsewhere, change, lease, TestKeys.Request("k")), "a retry was rejected");
                     Assert.Equal(
-                        change is Change.Take or Change.TakeAll ? 3 : 4,
+                        change is Change.Take ? 3 : 4,
                         (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining
                     );
                 }
@@ -133,9 +128,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
         change switch
         {
             Change.Take => (await instance.RateLimits.TakeAsync("a", s_slow, key, default)).IsAllowed,
-            Change.TakeAll => (await instance.RateLimits.TakeAllAsync([("b", s_slow), ("a", s_slow)], key, default)).All(take =>
-                take.IsAllowed
-            ),
             Change.Pass => (await instance.Fences.PassAsync("f", 7, key, default)).Passed,
             Change.Publish => await instance.Once.PublishAsync("v", lease, "1"u8.ToArray(), TimeSpan.FromHours(1), key, default),
             Change.Put => await instance.Configuration.PutAsync("c", Text("new"), StateCondition.None, key) is { Version: 2 },

@@ -28,7 +28,7 @@ public sealed class UnreadableResourceTests
     [InlineData("locks", "garbage")]
     [InlineData("semaphores", "garbage")]
     [InlineData("elections", "garbage")]
-    [InlineData("rate-limits", "1\nday@Mars/Olympus 1 1 0 5 0 0 0")]
+    [InlineData("rate-limits", "1\nx 1 1 0 5 1000")]
     [InlineData("rate-limits", "1\nb 1 1 0 5 0 5 0 0 0")]
     [InlineData("queues", "garbage")]
     public Task Unreadable_resource_is_listed_with_its_error_logged_and_removable(string kind, string data) =>

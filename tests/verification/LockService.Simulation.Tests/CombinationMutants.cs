@@ -8,7 +8,6 @@ namespace LockService.Simulation.Tests;
 internal static class CombinationMutants
 {
     private const string Recipes = "src/LockService.Recipes/";
-    private const string Preview = "src/LockService.Recipes.Preview/";
 
     internal static IReadOnlyList<(Mutant Mutant, string? Workload)> All { get; } =
     [
@@ -38,16 +37,6 @@ internal static class CombinationMutants
                 Edits = [new(Recipes + "Leases/Model/LeaseDocument.cs", "!waiter.IsPaused && !HasRunFor(waiter)", "!waiter.IsPaused")],
             },
             "jobs"
-        ),
-        (
-            new()
-            {
-                Name = "combined-limits-charged-at-different-times",
-                Guard = "A take from several limits is recorded in all of them for the time at which its client proceeds.",
-                Checker = "rate-limits",
-                Edits = [new(Preview + "RateLimits/CombinedTake.cs", "needed.Where(i => tried[i].WaitMs > 0)", "needed.Where(i => false)")],
-            },
-            "rateLimits"
         ),
     ];
 }

@@ -135,7 +135,7 @@ internal static class DocumentMutants
                 [
                     new(
                         "src/LockService.Recipes.Preview/RateLimits/RateLimit.cs",
-                        "Meters.Any(meter => Advance(meter, time).HasReservations) ? Refund(long.MaxValue, time) : null",
+                        "Meters.Any(meter => meter.AdvanceTo(now).HasReservations) ? Refund(long.MaxValue, now) : null",
                         "null"
                     ),
                 ],

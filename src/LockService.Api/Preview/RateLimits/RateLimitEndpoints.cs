@@ -22,7 +22,7 @@ internal static class RateLimitEndpoints
             .WithPreviewTag(
                 PreviewFeatures.RateLimits,
                 "Rate limits",
-                "Sliding windows, token buckets and calendar quotas across all instances."
+                "Sliding windows and token buckets across all instances."
             )
             .WithMetadata(RateLimitExamples.All)
             .WithStoreProblems()
@@ -30,13 +30,6 @@ internal static class RateLimitEndpoints
         limits
             .MapPost("/{name}/take", TakeAsync)
             .WithName("takeRateLimit")
-            .WithCommandProblems()
-            .WithWaiting()
-            .TakingIdempotencyKeys()
-            .WithMetadata(RateLimitHeaders.All);
-        limits
-            .MapPost("/take", TakeAllAsync)
-            .WithName("takeRateLimits")
             .WithCommandProblems()
             .WithWaiting()
             .TakingIdempotencyKeys()
@@ -55,7 +48,7 @@ internal static class RateLimitEndpoints
     /// <summary>Take tokens from a rate limit</summary>
     /// <remarks>
     /// Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted
-    /// in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With
+    /// in any interval of `windowMs`, across all instances. With
     /// `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit
     /// needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client
     /// disconnects while waiting, its tokens are returned, unless the request has an idempotency key, other clients are waiting behind
@@ -69,25 +62,7 @@ internal static class RateLimitEndpoints
     {
         TakeOptions options = command.Body.ToOptions();
         TakeResult taken = await rateLimits.TakeAsync(command.Name, options, command.Key, cancellationToken);
-        return new(taken.IsAllowed ? TypedResults.Ok(taken.ToReply()) : new RateLimited(taken), [(taken, options)]);
-    }
-
-    /// <summary>Take tokens from several rate limits</summary>
-    /// <remarks>Takes from all limits or from none. A 429 names the first limit that has too few tokens.</remarks>
-    private static async Task<WithRateLimitHeaders<Results<Ok<TakeRateLimitsReply>, RateLimited>>> TakeAllAsync(
-        NamelessCommand<TakeRateLimitsRequest> command,
-        RateLimitRecipe rateLimits,
-        CancellationToken cancellationToken
-    )
-    {
-        (string Name, TakeOptions Options)[] limits = command.Body.ToOptions();
-        IReadOnlyList<TakeResult> taken = await rateLimits.TakeAllAsync(limits, command.Key, cancellationToken);
-        return new(
-            taken.FirstOrDefault(result => !result.IsAllowed) is { } rejected
-                ? new RateLimited(rejected)
-                : TypedResults.Ok(new TakeRateLimitsReply([.. taken.Select(result => result.ToReply())])),
-            taken.Zip(limits, (result, limit) => (result, limit.Options))
-        );
+        return new(taken.IsAllowed ? TypedResults.Ok(taken.ToReply()) : new RateLimited(taken), taken, options);
     }
 
     /// <summary>Return tokens to a rate limit</summary>

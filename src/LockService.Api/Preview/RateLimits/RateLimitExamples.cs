@@ -14,14 +14,10 @@ internal static class RateLimitExamples
         {
             ["takeRateLimit"] = """{ "cost": 1, "limit": 100, "windowMs": 60000, "waitMs": 0 }""",
             ["giveBackRateLimit"] = """{ "cost": 1 }""",
-            ["takeRateLimits"] =
-                """{ "limits": [{ "name": "mail", "limit": 100, "windowMs": 60000 }, { "name": "mail.example.com", "cost": 1, "limit": 10, "windowMs": 60000 }] }""",
         },
         Replies = new Dictionary<string, string>
         {
             ["takeRateLimit"] = Taken,
-            ["takeRateLimits"] =
-                $$"""{ "limits": [{{Taken}}, { "name": "mail.example.com", "allowed": true, "remaining": 9, "retryAfterMs": 0, "resetMs": 60000 }] }""",
             ["getRateLimit"] = State,
             ["listRateLimits"] = $$"""{ "items": [{{State}}], "next": "mail" }""",
         },

@@ -7,8 +7,6 @@ namespace LockService.Contracts.Preview.RateLimits;
 [JsonSerializable(typeof(TakeRateLimitRequest))]
 [JsonSerializable(typeof(TakeRateLimitReply))]
 [JsonSerializable(typeof(GiveBackRateLimitRequest))]
-[JsonSerializable(typeof(TakeRateLimitsRequest))]
-[JsonSerializable(typeof(TakeRateLimitsReply))]
 [JsonSerializable(typeof(RateLimitReply))]
 [JsonSerializable(typeof(RateLimitListReply))]
 [JsonSerializable(typeof(RateLimitedProblem))]

@@ -9,7 +9,7 @@ public static class RateLimitErrorCodes
     public const string RateLimited = "rate-limited";
 }
 
-/// <summary>A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request.</summary>
+/// <summary>A rate limit has too few tokens. Nothing was taken.</summary>
 public sealed record RateLimitedProblem : Problem
 {
     /// <summary>The name of the limit that has too few tokens.</summary>

@@ -17,28 +17,20 @@ public sealed record TakeRateLimitReply(
     [property: Required] long ResetMs
 );
 
-/// <summary>The result of a successful take from several rate limits.</summary>
-/// <param name="Limits">One result per limit, in the order of the request.</param>
-public sealed record TakeRateLimitsReply([property: Required] IReadOnlyList<TakeRateLimitReply> Limits);
-
 /// <summary>The state of a rate limit, under the parameters of the last successful take.</summary>
 /// <param name="Name">The name of the limit.</param>
-/// <param name="Limit">The number of tokens per window or period.</param>
-/// <param name="WindowMs">The length of the window in milliseconds. Omitted for a period.</param>
+/// <param name="Limit">The number of tokens per window.</param>
+/// <param name="WindowMs">The length of the window in milliseconds.</param>
 /// <param name="Burst">The most tokens that can be taken at once: the burst, or the limit if there is no burst.</param>
 /// <param name="Remaining">The tokens that can be taken without waiting.</param>
 /// <param name="ResetMs">The time in milliseconds until the whole limit is available again, if nothing more is taken.</param>
-/// <param name="Period">`day` or `month`. Omitted for a window.</param>
-/// <param name="TimeZone">The IANA time zone of the period, in its canonical spelling. Omitted for a window.</param>
 public sealed record RateLimitReply(
     [property: Required] string Name,
     [property: Required] long Limit,
-    long? WindowMs,
+    [property: Required] long WindowMs,
     [property: Required] long Burst,
     [property: Required] long Remaining,
-    [property: Required] long ResetMs,
-    string? Period = null,
-    string? TimeZone = null
+    [property: Required] long ResetMs
 );
 
 /// <summary>A page of the rate limits from which tokens were taken recently.</summary>

@@ -18,31 +18,20 @@ public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
     /// <summary>The longest window, 31 days, in milliseconds.</summary>
     public const long MaxWindowMs = 2_678_400_000;
 
-    /// <summary>The default time zone of a period.</summary>
-    public const string DefaultTimeZone = "UTC";
-
     /// <summary>The number of tokens to take; 0 only reads the state.</summary>
     [Range(0, MaxLimit), DefaultValue(1L)]
     public long Cost { get; set; } = 1;
 
-    /// <summary>The number of tokens per window or period.</summary>
+    /// <summary>The number of tokens per window.</summary>
     [Required, Range(1, MaxLimit)]
     public long? Limit { get; set; }
 
-    /// <summary>The length of the window in milliseconds. Either this or `period` is required.</summary>
-    [Range(MinWindowMs, MaxWindowMs)]
+    /// <summary>The length of the window in milliseconds.</summary>
+    [Required, Range(MinWindowMs, MaxWindowMs)]
     public long? WindowMs { get; set; }
 
-    /// <summary>`day` or `month`: the count resets at the start of each calendar day or month in `timeZone`.</summary>
-    [AllowedValues("day", "month", null)]
-    public string? Period { get; set; }
-
-    /// <summary>With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored.</summary>
-    [TimeZoneName, DefaultValue(DefaultTimeZone)]
-    public string? TimeZone { get; set; }
-
     /// <summary>
-    /// With `windowMs`: makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
+    /// Makes the limit a token bucket of this capacity. Up to `limit` + `burst` tokens can then be taken in one window.
     /// </summary>
     [Range(1, MaxLimit)]
     public long? Burst { get; set; }
@@ -54,31 +43,6 @@ public sealed record TakeRateLimitRequest : IWaitingRequest, IValidatableObject
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (Period is null)
-        {
-            if (WindowMs is null)
-            {
-                yield return ValidationErrors.For(nameof(WindowMs), "is required unless period is given.");
-            }
-
-            if (TimeZone is not null)
-            {
-                yield return ValidationErrors.For(nameof(TimeZone), "can only be given together with period.");
-            }
-        }
-        else
-        {
-            if (WindowMs is not null)
-            {
-                yield return ValidationErrors.For(nameof(WindowMs), "cannot be given together with period.");
-            }
-
-            if (Burst is not null)
-            {
-                yield return ValidationErrors.For(nameof(Burst), "cannot be given together with period.");
-            }
-        }
-
         long? capacity = Burst ?? Limit;
         if (Cost > capacity)
         {

@@ -39,21 +39,17 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Take_from_several_limits_is_all_or_nothing()
+    public async Task Limits_are_read_and_listed_with_the_parameters_of_their_last_take()
     {
         string other = $"{_name}.other";
-        (await fixture.Caller.PostAsync("/v1/rate-limits/take", Both(5))).Expect(200);
-
-        (await fixture.Caller.PostAsync("/v1/rate-limits/take", Both(6))).ExpectProblem(429, "rate-limited");
+        (await TakeAsync("""{"limit":100,"windowMs":86400000}""")).Expect(200);
+        (await fixture.Caller.PostAsync($"/v1/rate-limits/{other}/take", """{"limit":10,"windowMs":86400000}""")).Expect(200);
 
         Answer first = (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(200);
         Assert.Equal(["name", "limit", "windowMs", "burst", "remaining", "resetMs"], first.Json.Select(member => member.Key));
         Assert.Equal(99, first.Number("remaining"));
         Answer list = (await fixture.Caller.GetAsync($"/v1/rate-limits?prefix={_name}")).Expect(200);
         Assert.Equal([_name, other], list.Json["items"]!.AsArray().Select(item => (string)item!["name"]!));
-
-        string Both(int cost) =>
-            $$"""{"limits":[{"name":"{{_name}}","limit":100,"windowMs":86400000},{"name":"{{other}}","cost":{{cost}},"limit":10,"windowMs":86400000}]}""";
     }
 
     [Fact]
@@ -160,25 +156,6 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     }
 
     [Theory]
-    [InlineData("day", 1)]
-    [InlineData("month", 31)]
-    public async Task Calendar_quota_resets_at_the_next_day_or_month_in_its_time_zone(string period, int mostDays)
-    {
-        string body = $$"""{"limit":2,"period":"{{period}}","timeZone":"Asia/Kolkata","cost":2}""";
-        Answer taken = (await TakeAsync(body)).Expect(200);
-        Assert.Equal($"\"{_name}\";q=2", taken.Headers["RateLimit-Policy"]);
-
-        (await TakeAsync(body)).ExpectProblem(429, "rate-limited");
-
-        Answer state = (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(200);
-        Assert.Equal(["name", "limit", "burst", "remaining", "resetMs", "period", "timeZone"], state.Json.Select(member => member.Key));
-        Assert.Equal((period, "Asia/Kolkata"), (state.Text("period"), state.Text("timeZone")));
-        DateTimeOffset end = TimeProvider.System.GetUtcNow().AddMilliseconds(state.Number("resetMs")).ToOffset(TimeSpan.FromHours(5.5));
-        Assert.InRange((end - new DateTimeOffset(end.AddHours(1).Date, end.Offset)).Duration(), TimeSpan.Zero, TimeSpan.FromSeconds(5));
-        Assert.InRange(state.Number("resetMs"), 0, mostDays * 86_400_000L);
-    }
-
-    [Theory]
     [InlineData("""{}""", "limit")]
     [InlineData("""{"limit":10}""", "windowMs")]
     [InlineData("""{"limit":0,"windowMs":1000}""", "limit")]
@@ -188,12 +165,6 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     [InlineData("""{"limit":10,"windowMs":1000,"cost":-1}""", "cost")]
     [InlineData("""{"limit":10,"windowMs":1000,"waitMs":600001}""", "waitMs")]
     [InlineData("""{"limit":10,"windowMs":1000,"name":"x"}""", "name")]
-    [InlineData("""{"limit":10,"windowMs":1000,"period":"day"}""", "windowMs")]
-    [InlineData("""{"limit":10,"burst":20,"period":"day"}""", "burst")]
-    [InlineData("""{"limit":10,"period":"year"}""", "period")]
-    [InlineData("""{"limit":10,"period":"day","timeZone":"Europe/Atlantis"}""", "timeZone")]
-    [InlineData("""{"limit":10,"period":"day","timeZone":"Europe//Berlin"}""", "timeZone")]
-    [InlineData("""{"limit":10,"windowMs":1000,"timeZone":"Europe/Berlin"}""", "timeZone")]
     public async Task Invalid_request_is_rejected_and_takes_nothing(string body, string member)
     {
         Answer rejected = await TakeAsync(body);
@@ -201,18 +172,6 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
         rejected.ExpectProblem(400, "invalid-request");
         Assert.Contains(member, rejected.Json["errors"]!.AsObject().Select(error => error.Key));
         (await fixture.Caller.GetAsync($"/v1/rate-limits/{_name}")).Expect(404);
-    }
-
-    [Theory]
-    [InlineData("""{"limits":[]}""", "limits")]
-    [InlineData("""{"limits":[{"name":"a","limit":1,"windowMs":1000},{"name":"a","limit":1,"windowMs":1000}]}""", "limits[1].name")]
-    [InlineData("""{"limits":[{"name":"a","limit":1,"windowMs":1000},{"name":"b","windowMs":1000}]}""", "limits[1].limit")]
-    public async Task Invalid_request_for_several_limits_names_the_invalid_field(string body, string member)
-    {
-        Answer rejected = await fixture.Caller.PostAsync("/v1/rate-limits/take", body);
-
-        rejected.ExpectProblem(400, "invalid-request");
-        Assert.Contains(member, rejected.Json["errors"]!.AsObject().Select(error => error.Key));
     }
 
     private Task<Answer> TakeAsync(string body) => fixture.Caller.PostAsync($"/v1/rate-limits/{_name}/take", body);

@@ -5,7 +5,7 @@ using LockService.Testing.Histories;
 
 namespace LockService.FaultTests.Workloads;
 
-/// <summary>The rate limit workload. Clients take from one limit or from two at once, with or without waiting.</summary>
+/// <summary>The rate limit workload. Clients take tokens, with or without waiting.</summary>
 internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, int seed) : IWorkload
 {
     private const int Workers = 8;
@@ -63,50 +63,31 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
     {
         while (!stop.IsCancellationRequested)
         {
-            int first = random.Next(s_terms.Length);
-            int[] limits = random.Next(4) == 0 ? [first, (first + 1) % s_terms.Length] : [first];
+            int limit = random.Next(s_terms.Length);
             long cost = random.Next(1, 4);
             var wait = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(1, 2_000) : 0);
             TimeSpan invoked = _commands.Now;
-            (CallOutcome outcome, _) = await _commands.AskAsync(random, Take(limits, cost, wait), giveUp, wait, 429);
+            (CallOutcome outcome, _) = await _commands.AskAsync(random, Take(limit, cost, wait), giveUp, wait, 429);
             if (outcome == CallOutcome.Done)
             {
-                foreach (int limit in limits)
-                {
-                    _grants.Enqueue((limit, new RateLimitGrant(invoked, _commands.Now, cost)));
-                }
+                _grants.Enqueue((limit, new RateLimitGrant(invoked, _commands.Now, cost)));
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(random.Next(50, 400)), TimeProvider.System, CancellationToken.None);
         }
     }
 
-    private static ServiceCommand Take(int[] limits, long cost, TimeSpan wait)
-    {
-        var all = limits
-            .Select(limit => new
+    private static ServiceCommand Take(int limit, long cost, TimeSpan wait) =>
+        new(
+            HttpMethod.Post,
+            $"/v1/rate-limits/{NameOf(limit)}/take",
+            new
             {
-                name = NameOf(limit),
                 cost,
                 limit = s_terms[limit].Limit,
                 windowMs = (long)s_terms[limit].Window.TotalMilliseconds,
                 burst = s_terms[limit].Burst,
                 waitMs = (long)wait.TotalMilliseconds,
-            })
-            .ToArray();
-        return all is [var one]
-            ? new ServiceCommand(
-                HttpMethod.Post,
-                $"/v1/rate-limits/{one.name}/take",
-                new
-                {
-                    one.cost,
-                    one.limit,
-                    one.windowMs,
-                    one.burst,
-                    one.waitMs,
-                }
-            )
-            : new ServiceCommand(HttpMethod.Post, "/v1/rate-limits/take", new { limits = all });
-    }
+            }
+        );
 }

@@ -7,7 +7,7 @@ using LockService.Testing.Histories;
 namespace LockService.Simulation.Workloads;
 
 /// <summary>
-/// The rate limit workload. Clients take from one or several limits, with or without waiting, and sometimes disconnect or remove a limit.
+/// The rate limit workload. Clients take tokens, with or without waiting, and sometimes disconnect or remove a limit.
 /// </summary>
 internal sealed class RateLimitWorkload : IWorkload
 {
@@ -30,7 +30,7 @@ internal sealed class RateLimitWorkload : IWorkload
     private readonly Random _random;
     private readonly CommandClient _client;
     private readonly (string Name, RateLimitTerms Terms)[] _limits;
-    private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed, long Cost, bool IsVague, bool IsCombined)> _grants = [];
+    private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed, long Cost, bool IsVague)> _grants = [];
     private readonly List<(string Name, TimeSpan Invoked, TimeSpan Completed)> _removals = [];
 
     /// <summary>
@@ -38,15 +38,11 @@ internal sealed class RateLimitWorkload : IWorkload
     /// </summary>
     private readonly bool _isCrowded;
 
-    /// <summary>The percentage of requests that take from two limits.</summary>
-    private readonly int _combinedPercent;
-
     internal RateLimitWorkload(Cluster cluster)
     {
         (_cluster, _random) = (cluster, cluster.Random);
         _client = new CommandClient(cluster, "limit");
         _isCrowded = _random.Next(2) == 0;
-        _combinedPercent = _random.GetItems([0, 25, 75], 1)[0];
         _limits =
         [
             .. Enumerable
@@ -75,9 +71,9 @@ internal sealed class RateLimitWorkload : IWorkload
             .Select(grant => new RateLimitGrant(
                 grant.IsVague
                 || faults.Touch(grant.Invoked, grant.Completed)
-                || grant.Completed - LongestResponse(grant.IsCombined) < grant.Invoked
+                || grant.Completed - s_calm < grant.Invoked
                     ? grant.Invoked
-                    : grant.Completed - LongestResponse(grant.IsCombined),
+                    : grant.Completed - s_calm,
                 grant.Completed,
                 grant.Cost
             ))
@@ -89,12 +85,6 @@ internal sealed class RateLimitWorkload : IWorkload
             _cluster.Drift,
             faults.Count == 0 && _cluster.Drift == 0 ? s_calm : s_apart
         );
-
-    /// <summary>
-    /// The maximum time from a grant to its response, without faults. After its wait, a take from several limits runs a transaction, which
-    /// may conflict with others.
-    /// </summary>
-    private TimeSpan LongestResponse(bool isCombined) => isCombined ? (4 * s_calm) + (20 * _cluster.Distance) : s_calm;
 
     /// <summary>
     /// Returns the intervals in which the limit was certainly not removed. A removal resets the limit, so each interval is checked
@@ -123,34 +113,29 @@ internal sealed class RateLimitWorkload : IWorkload
         {
             TimeSpan wait = _random.Next(3) == 0 != _isCrowded ? _client.Between(1, 2_000) : TimeSpan.Zero;
             using CancellationTokenSource patience = _client.Patience(_isCrowded ? 3 : 10, 500);
-            (string Name, TakeOptions Options)[] wanted = [.. Wanted().Select(limit => (limit.Name, OptionsOf(limit.Terms, wait)))];
+            (string name, RateLimitTerms terms) = _limits[_random.Next(_limits.Length)];
+            TakeOptions options = OptionsOf(terms, wait);
             bool isKeyed = _random.Next(4) == 0;
             TimeSpan invoked = _client.Now;
             Answer<bool> response = await _client.AskAsync(
                 isKeyed,
                 async (service, key, aborted) =>
                 {
-                    IReadOnlyList<TakeResult> results =
-                        wanted.Length > 1
-                            ? await service.RateLimits.TakeAllAsync(wanted, key, aborted)
-                            : [await service.RateLimits.TakeAsync(wanted[0].Name, wanted[0].Options, key, aborted)];
-                    return new Answer<bool>(results.All(result => result.IsAllowed) ? Answer<bool>.Ok : Answer<bool>.TooMany);
+                    TakeResult result = await service.RateLimits.TakeAsync(name, options, key, aborted);
+                    return new Answer<bool>(result.IsAllowed ? Answer<bool>.Ok : Answer<bool>.TooMany);
                 },
                 wait,
                 patience.Token
             );
-            foreach ((string name, TakeOptions options) in wanted)
+            _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {response.Status}");
+            if (response.Outcome == CallOutcome.Done)
             {
-                _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {response.Status}");
-                if (response.Outcome == CallOutcome.Done)
-                {
-                    // The checker normally assumes that a grant happened just before its response. IsVague marks the grants for which that
-                    // is not safe, because a retry may return the grant of an earlier attempt.
-                    _grants.Add((name, invoked, _client.Now, options.Cost, IsVague: isKeyed, IsCombined: wanted.Length > 1));
-                }
+                // The checker normally assumes that a grant happened just before its response. IsVague marks the grants for which that is
+                // not safe, because a retry may return the grant of an earlier attempt.
+                _grants.Add((name, invoked, _client.Now, options.Cost, IsVague: isKeyed));
             }
 
-            await (_random.Next(30) == 0 ? RemoveAsync(wanted[0].Name) : _client.PauseAsync(0, 100));
+            await (_random.Next(30) == 0 ? RemoveAsync(name) : _client.PauseAsync(0, 100));
         }
     }
 
@@ -166,16 +151,6 @@ internal sealed class RateLimitWorkload : IWorkload
         }
 
         _cluster.Tell("client", $"remove {name}: {response.Status}");
-    }
-
-    private IEnumerable<(string Name, RateLimitTerms Terms)> Wanted()
-    {
-        int first = _random.Next(_limits.Length);
-        yield return _limits[first];
-        if (_limits.Length > 1 && _random.Next(100) < _combinedPercent)
-        {
-            yield return _limits[(first + 1) % _limits.Length];
-        }
     }
 
     private TakeOptions OptionsOf(RateLimitTerms terms, TimeSpan wait) =>
