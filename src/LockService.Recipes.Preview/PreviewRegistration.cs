@@ -1,4 +1,3 @@
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Bridges;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Fences;
@@ -23,7 +22,6 @@ internal static class PreviewRegistration
     {
         services.TryAddSingleton(new PreviewOptions());
         services.AddGroups();
-        services.AddBarriers();
         services.AddOnce();
         services.AddConfiguration();
         services.AddRateLimits();

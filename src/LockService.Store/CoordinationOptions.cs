@@ -73,8 +73,8 @@ public sealed record CoordinationOptions
     public int CallerSharePercent { get; init; } = 50;
 
     /// <summary>
-    /// The limit on concurrently waiting requests on this instance. It applies separately to each kind of wait, such as leases, messages
-    /// and barriers. Default 10,000, range 1 to 10,000.
+    /// The limit on concurrently waiting requests on this instance. It applies separately to each kind of wait, such as leases and
+    /// messages. Default 10,000, range 1 to 10,000.
     /// </summary>
     public int MaxWaiters { get; init; } = 10_000;
 

@@ -10,9 +10,6 @@ public enum PreviewFeatures
     /// <summary>Group membership and partition assignment.</summary>
     Groups = 1 << 0,
 
-    /// <summary>Barriers.</summary>
-    Barriers = 1 << 1,
-
     /// <summary>Rate limits.</summary>
     RateLimits = 1 << 3,
 

@@ -20,7 +20,7 @@ internal static class StoredJson
 
     /// <summary>
     /// Serializes a value without escaping characters such as <c>+</c> or <c>&lt;</c>. The default encoder writes each of them as six
-    /// bytes, so a znode with many client-chosen names, such as that of a full barrier, could exceed ZooKeeper's 1 MiB limit.
+    /// bytes, so a znode with many client-chosen names, such as that of a large group, could exceed ZooKeeper's 1 MiB limit.
     /// </summary>
     internal static byte[] Serialize<T>(T value, JsonTypeInfo<T> type)
     {

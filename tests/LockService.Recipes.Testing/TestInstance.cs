@@ -4,7 +4,6 @@ using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Preview;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
@@ -104,8 +103,6 @@ internal sealed class TestInstance : IAsyncDisposable
 
     /// <summary>The shared clock. It is not started, because its writes would consume the faults that a test injects.</summary>
     internal SharedClock Time => _instance.Get<SharedClock>();
-
-    internal BarrierRecipe Barriers => _instance.Barriers;
 
     internal QueueRecipe Queues => _instance.Queues;
 

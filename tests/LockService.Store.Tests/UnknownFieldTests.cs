@@ -7,7 +7,6 @@ using System.Text.Json.Serialization.Metadata;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
@@ -27,7 +26,6 @@ public sealed class UnknownFieldTests
     private static readonly string[] s_exempt =
     [
         // The results in idempotency records, which are written once.
-        "BarrierStep",
         "CounterOutcome",
         "StoredTransaction",
         "TakeOutcome",
@@ -123,16 +121,6 @@ public sealed class UnknownFieldTests
         DeliveryRecord ended = stored.Ended(new QueueSettings(), default, reason: null, delay: null, now: 0);
 
         Assert.Equal(Count(stored.ToBytes()), Count(ended.Restarted(TimeSpan.Zero, now: 0).ToBytes()));
-    }
-
-    [Fact]
-    public void Barrier_keeps_unknown_fields_when_a_participant_arrives_again()
-    {
-        BarrierDocument stored = Read(BarrierDocumentJson.Default.BarrierDocument);
-
-        BarrierDocument next = stored.With(2, stored.Participants[0].Participant, null, [], new BarrierWaiter("retry", "instance"));
-
-        Assert.Equal(Count(stored.ToBytes()), Count(next.ToBytes()));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using LockService.Api.Preview.Barriers;
 using LockService.Api.Preview.Configuration;
 using LockService.Api.Preview.Fences;
 using LockService.Api.Preview.Groups;
@@ -14,7 +13,6 @@ internal static class PreviewEndpoints
     internal static void MapPreview(this IEndpointRouteBuilder routes)
     {
         routes.MapGroups();
-        routes.MapBarriers();
         routes.MapConfig();
         routes.MapOnce();
         routes.MapRateLimits();

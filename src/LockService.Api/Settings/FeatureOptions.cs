@@ -13,7 +13,6 @@ internal sealed class FeatureOptions : IValidatableObject
     private static readonly Dictionary<string, PreviewFeatures> s_features = new(StringComparer.OrdinalIgnoreCase)
     {
         ["groups"] = PreviewFeatures.Groups,
-        ["barriers"] = PreviewFeatures.Barriers,
         ["rate-limits"] = PreviewFeatures.RateLimits,
         ["config"] = PreviewFeatures.Configuration,
         ["once"] = PreviewFeatures.Once,

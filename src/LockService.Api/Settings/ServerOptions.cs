@@ -20,7 +20,7 @@ internal sealed partial class ServerOptions : IValidatableObject
     public int MaxConnections { get; set; } = 10_000;
 
     /// <summary>
-    /// The maximum number of waiters on this instance. It applies separately to waiters for leases, for messages and at barriers. Each
+    /// The maximum number of waiters on this instance. It applies separately to waiters for leases and for messages. Each
     /// recipe also has its own limit of this size on listeners for changes, such as event streams. Default: 10,000.
     /// </summary>
     [Range(1, 10_000)]

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization.Metadata;
-using LockService.Contracts.Preview.Barriers;
 using LockService.Contracts.Preview.Configuration;
 using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Groups;
@@ -15,7 +14,6 @@ internal static class PreviewJson
     internal static IJsonTypeInfoResolver Default { get; } =
         JsonTypeInfoResolver.Combine(
             GroupJson.Default,
-            BarrierJson.Default,
             FenceJson.Default,
             RateLimitJson.Default,
             OnceJson.Default,

@@ -22,7 +22,7 @@ internal enum QuotaClass
     /// </summary>
     Backlog,
 
-    /// <summary>Other growth that is needed to use data that is already stored, such as a delivery or a barrier's participants.</summary>
+    /// <summary>Other growth that is needed to use data that is already stored, such as a delivery or a group's assignment.</summary>
     Existing,
 
     /// <summary>A new lease or waiter. Leases have the highest limit, so that no amount of data stops the locks.</summary>

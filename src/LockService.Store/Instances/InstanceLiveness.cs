@@ -16,42 +16,14 @@ namespace LockService.Store.Instances;
 /// </code>
 /// <para>Thread-safe.</para>
 /// </remarks>
-internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, CoordinationOptions options, TimeProvider clock)
+internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, CoordinationOptions options)
 {
-    /// <summary>
-    /// How long a listing of the instances' ephemeral znodes is reused. An instance that dies may therefore be noticed this much later.
-    /// </summary>
-    private static readonly TimeSpan s_listingLifetime = TimeSpan.FromSeconds(1);
-
-    private static readonly Seen s_nothing = new(new HashSet<string>(), long.MinValue);
-
     private readonly string _parent = PathOf(options.Root);
     private readonly Lock _gate = new();
     private (ZooKeeperClient Client, Task<string> Name)? _own;
-    private Seen _seen = s_nothing;
 
     /// <summary>The parent of the instances' ephemeral znodes.</summary>
     internal static string PathOf(string root) => $"{root}/sessions";
-
-    /// <summary>
-    /// Returns the current session and the name of this instance's ephemeral znode, creating the znode if necessary. Also lists the znodes
-    /// of all instances again if the cached listing is more than a second old.
-    /// </summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    internal Task<(ZooKeeperClient Client, string Name)> RegisterAndRefreshAsync(Deadline deadline) =>
-        store.ReadAsync(
-            async (client, token) =>
-            {
-                string name = await GetOwnIdAsync(client).WaitAsync(token);
-                if (!IsFresh(_seen))
-                {
-                    await ListAliveAsync(client, token);
-                }
-
-                return (client, name);
-            },
-            deadline
-        );
 
     /// <summary>Returns the name of this instance's znode for the current session, creating it if necessary.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
@@ -75,16 +47,6 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
         {
             _own = null;
         }
-    }
-
-    /// <summary>
-    /// Whether the instance whose ephemeral znode is named <paramref name="session"/> was alive in a listing from the last second. False if
-    /// there is no such listing.
-    /// </summary>
-    internal bool WasRecentlyAlive(string session)
-    {
-        Seen seen = Volatile.Read(ref _seen);
-        return IsFresh(seen) && seen.Sessions.Contains(session);
     }
 
     /// <summary>
@@ -131,7 +93,6 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
                 await client.CreateAsync($"{_parent}/{name}", default, CreateMode.Ephemeral);
             }
 
-            Volatile.Write(ref _seen, s_nothing);
             made.SetResult(name);
         }
         catch (Exception e)
@@ -142,16 +103,7 @@ internal sealed class InstanceLiveness(StoreReader store, BatchedReads reads, Co
 
     private async Task<IReadOnlySet<string>> ListAliveAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        long now = clock.GetTimestamp();
         DirectoryListing? listing = await reads.ListAsync(client, _parent, latest: true, cancellationToken);
-        var seen = new Seen((listing?.Names ?? []).ToHashSet(), now);
-        Volatile.Write(ref _seen, seen);
-        return seen.Sessions;
+        return (listing?.Names ?? []).ToHashSet();
     }
-
-    private bool IsFresh(Seen seen) => seen.At != long.MinValue && clock.GetElapsedTime(seen.At) < s_listingLifetime;
-
-    /// <param name="Sessions">The names in the listing.</param>
-    /// <param name="At">When the listing was requested, as a monotonic timestamp.</param>
-    private sealed record Seen(IReadOnlySet<string> Sessions, long At);
 }

@@ -32,7 +32,7 @@ internal sealed class PagedList<T>(JsonTypeInfo<StoredPage<T>> json, Func<T, int
     internal bool MayLoseEntries { get; init; }
 
     /// <summary>The most pages that one write deletes. The owner must write again while <see cref="PageIndex.HasEmptyPages"/>.</summary>
-    internal int MaxDeletions { get; init; } = 64;
+    private const int MaxDeletions = 64;
 
     /// <summary>Assembles the whole list from its inline entries and its pages.</summary>
     /// <param name="stored">The index as it was parsed, or null if the list has none.</param>

@@ -128,7 +128,7 @@ internal sealed class WriteCost(string? account)
     private void AddGrowth(QuotaClass quotaClass, int dataBytes, int growth)
     {
         // The rate limit may reject a write only if the client supplied a lot of data. A write of class Existing mostly rewrites state that
-        // the service maintains, such as a barrier's participants, so only the bytes that it adds count as the client's.
+        // the service maintains, such as a rate limit's log, so only the bytes that it adds count as the client's.
         bool isNew = quotaClass is QuotaClass.Data or QuotaClass.Lease;
         int clientBytes = isNew ? dataBytes : Math.Min(dataBytes, growth);
         IsRateLimited |= clientBytes > RateFreeBytes;

@@ -29,22 +29,6 @@ public sealed class LeaseOwnershipTests(KeyedService service)
     }
 
     [Fact]
-    public async Task Barrier_participant_name_is_reserved_for_its_principal()
-    {
-        string arrive = $"/v1/barriers/{_name}/arrive";
-        (Caller ann, Caller bob, _) = await CallersAsync($"use barriers/{_name}");
-        Task<Answer> waiting = ann.PostAsync(arrive, """{"participant":"a","parties":2,"data":1,"waitMs":600000}""");
-        await Eventually.TrueAsync("ann waits", async () =>
-            (await ann.GetAsync($"/v1/barriers/{_name}")).Expect(200).Json["participants"]!.AsArray().Count == 1
-        );
-
-        (await bob.PostAsync(arrive, """{"participant":"a","parties":2,"data":2,"waitMs":600000}""")).ExpectProblem(409, "name-taken");
-
-        (await bob.PostAsync(arrive, """{"participant":"b","parties":2,"waitMs":600000}""")).Expect(200);
-        Assert.Equal(1, (int)(await waiting).Expect(200).Json["participants"]![0]!["data"]!);
-    }
-
-    [Fact]
     public async Task Lease_id_can_be_used_by_another_principal()
     {
         (Caller ann, Caller bob, _) = await CallersAsync($"use locks/{_name}");

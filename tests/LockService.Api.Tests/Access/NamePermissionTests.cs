@@ -89,37 +89,6 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
     }
 
     [Fact]
-    public async Task Barrier_list_is_filtered_by_read_permission()
-    {
-        string group = Guid.NewGuid().ToString("n");
-        Caller owner = await service.AddAsync("owner", "admin *");
-        Caller reader = await service.AddAsync("reader", $"read barriers/{group}.b*");
-        string[] names = [$"{group}.a", $"{group}.b"];
-        Task<Answer>[] waiting =
-        [
-            .. names.Select(name => owner.PostAsync($"/v1/barriers/{name}/arrive", """{"participant":"p","parties":2,"waitMs":600000}""")),
-        ];
-        await Eventually.TrueAsync("both wait", async () => (await ListAsync(owner)).Length == 2);
-
-        string[] seen = await ListAsync(reader);
-
-        Assert.Equal([names[1]], seen);
-        foreach (string name in names)
-        {
-            (await owner.SendAsync(HttpMethod.Delete, $"/v1/barriers/{name}", null)).Expect(204);
-        }
-
-        Assert.All(await Task.WhenAll(waiting), answer => answer.Expect(409));
-
-        async Task<string[]> ListAsync(Caller caller) =>
-            [
-                .. (await caller.GetAsync($"/v1/barriers?prefix={group}")).Expect(200).Json["items"]!
-                    .AsArray()
-                    .Select(item => (string)item!["name"]!),
-            ];
-    }
-
-    [Fact]
     public async Task Prefix_watch_reports_only_readable_keys()
     {
         string group = Guid.NewGuid().ToString("n");

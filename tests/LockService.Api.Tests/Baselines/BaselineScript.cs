@@ -42,12 +42,12 @@ internal sealed class BaselineScript(Caller caller)
         await SemaphoresAndElectionsAsync();
         await CountersAsync();
         await QueuesAsync();
-        await GroupsAndBarriersAsync();
+        await GroupsAsync();
         await ValuesAsync();
         await RateLimitsAsync();
     }
 
-    /// <summary>Leaves a waiter at a lock and at a barrier. They stay in the store if their instance is killed.</summary>
+    /// <summary>Leaves a waiter at a lock. It stays in the store if its instance is killed.</summary>
     /// <returns>The waiting requests.</returns>
     internal async Task<Task[]> StartWaitersAsync(Caller doomed)
     {
@@ -56,30 +56,14 @@ internal sealed class BaselineScript(Caller caller)
         {
             IdempotencyKey = "waiter",
         };
-        Exchange arrive = Describe(
-            "POST /v1/barriers/half/arrive",
-            new
-            {
-                participant = "a",
-                parties = 2,
-                waitMs = WaitMs,
-            }
-        ) with
-        {
-            IdempotencyKey = "participant",
-        };
-        Task[] waiting = [acquire.SendAsync(doomed), arrive.SendAsync(doomed)];
+        Task waiting = acquire.SendAsync(doomed);
         await Eventually.TrueAsync("the lock has a waiter", async () =>
             (await caller.GetAsync("/v1/locks/contended")).Number("queueLength") == 1
-        );
-        await Eventually.TrueAsync("the barrier has a participant", async () =>
-            (await caller.GetAsync("/v1/barriers/half")).Json["participants"]?.AsArray().Count == 1
         );
 
         Later(204, "POST /v1/locks/contended/release", new { leaseId });
         _planned.Add((acquire with { Status = 200 }, s_newGrant));
-        Later(200, "POST /v1/barriers/half/arrive", new { participant = "b", parties = 1 }, "generation");
-        return [.. waiting, .. await FillPagesAsync(doomed)];
+        return [waiting, .. await FillPagesAsync(doomed)];
     }
 
     /// <summary>Sends the planned requests to a service that runs on a copy of the data, and returns them with their responses.</summary>
@@ -106,7 +90,7 @@ internal sealed class BaselineScript(Caller caller)
         return exchanges;
     }
 
-    /// <summary>Adds three holders, waiters and participants each, so that two of them are in a page and one is in the document.</summary>
+    /// <summary>Adds three holders and three waiters, so that two of them are in a page and one is in the document.</summary>
     private async Task<List<Task>> FillPagesAsync(Caller doomed)
     {
         string[] names = ["a", "b", "c"];
@@ -128,26 +112,12 @@ internal sealed class BaselineScript(Caller caller)
         foreach (string name in names)
         {
             waiting.Add(Describe("POST /v1/locks/paged/acquire", new { owner = $"waiter-{name}", waitMs = WaitMs }).SendAsync(doomed));
-            waiting.Add(
-                Describe(
-                        "POST /v1/barriers/paged/arrive",
-                        new
-                        {
-                            participant = name,
-                            parties = 4,
-                            waitMs = WaitMs,
-                        }
-                    )
-                    .SendAsync(doomed)
-            );
         }
 
         await Eventually.TrueAsync("all waiters are stored", async () =>
             (await caller.GetAsync("/v1/locks/paged")).Number("queueLength") == names.Length
-            && (await caller.GetAsync("/v1/barriers/paged")).Json["participants"]?.AsArray().Count == names.Length
         );
         Later(200, "POST /v1/locks/paged/acquire", new { waitMs = WaitMs }, s_newGrant);
-        Later(200, "POST /v1/barriers/paged/arrive", new { participant = "d", parties = 1 }, "generation");
         return waiting;
     }
 
@@ -284,7 +254,7 @@ internal sealed class BaselineScript(Caller caller)
         static string[] LeasesOf(Answer delivered) => [(string)delivered.Json["messages"]![0]!["leaseId"]!];
     }
 
-    private async Task GroupsAndBarriersAsync()
+    private async Task GroupsAsync()
     {
         string leaseId = (
             await NowAndRetryAsync(
@@ -303,17 +273,6 @@ internal sealed class BaselineScript(Caller caller)
         Later(200, "GET /v1/groups/crew");
         Later(200, "POST /v1/groups/crew/assignment", new { leaseId, partitions = 2 }, "syncAfterMs");
         RenewAndEndLater("/v1/groups/crew", "leave", leaseId);
-
-        await NowAndRetryAsync(
-            "POST /v1/barriers/passed/arrive",
-            new
-            {
-                participant = "a",
-                parties = 1,
-                data = 1,
-            }
-        );
-        Later(200, "POST /v1/barriers/passed/arrive", new { participant = "a", parties = 1 }, "generation");
     }
 
     private async Task ValuesAsync()

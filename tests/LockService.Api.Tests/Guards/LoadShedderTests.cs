@@ -59,7 +59,6 @@ public sealed class LoadShedderTests
         [
             ("POST /v1/locks/a/acquire", """{"waitMs":600000}"""),
             ("POST /v1/queues/a/dequeue", """{"waitMs":600000}"""),
-            ("POST /v1/barriers/a/arrive", """{"parties":2,"participant":"p","waitMs":600000}"""),
             ("POST /v1/rate-limits/a/take", """{"limit":1,"windowMs":500000,"waitMs":600000}"""),
             ("GET /v1/counters/a?atLeast=5&waitMs=600000", ""),
             ("GET /v1/elections/a?waitMs=600000", ""),

@@ -184,7 +184,7 @@ public class NameTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Once_barriers_and_messages_accept_special_names()
+    public async Task Once_and_messages_accept_special_names()
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/once/{Escaped}")).Expect(200).Text("leaseId");
         (
@@ -195,18 +195,6 @@ public class NameTests(ServiceFixture fixture)
             )
         ).Expect(204);
         Assert.Equal(7, (await fixture.Caller.PostAsync($"/v1/once/{Escaped}")).Expect(200).Number("value"));
-
-        Answer[] arrived = await Task.WhenAll(
-            "a/1 ä"
-                .Split(' ')
-                .Select(suffix =>
-                    fixture.Caller.PostAsync(
-                        $"/v1/barriers/{Escaped}/arrive",
-                        new JsonObject { ["participant"] = suffix, ["parties"] = 2 }.ToJsonString()
-                    )
-                )
-        );
-        Assert.All(arrived, answer => Assert.Contains("a/1", answer.Expect(200).Body, StringComparison.Ordinal));
 
         (await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/enqueue", """{"body":"x"}""")).Expect(201);
         JsonNode message = (await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/dequeue")).Expect(200).Json["messages"]![0]!;

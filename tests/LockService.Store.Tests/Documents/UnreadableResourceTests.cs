@@ -24,7 +24,6 @@ public sealed class UnreadableResourceTests
     [InlineData("counters", "1.5")]
     [InlineData("fences", "garbage")]
     [InlineData("config", "garbage")]
-    [InlineData("barriers", "garbage")]
     [InlineData("locks", "garbage")]
     [InlineData("semaphores", "garbage")]
     [InlineData("elections", "garbage")]
@@ -117,7 +116,6 @@ public sealed class UnreadableResourceTests
             "counters" => (await instance.Counters.ListAsync("", "", 10, default)).Unreadable,
             "fences" => (await instance.Fences.ListAsync("", "", 10, default)).Unreadable,
             "config" => (await instance.Configuration.ListAsync("", "", 10, withBodies: false, default)).Unreadable,
-            "barriers" => (await instance.Barriers.ListAsync("", "", 10, default)).Unreadable,
             "locks" => (await instance.Locks.ListAsync("", "", 10, default)).Unreadable,
             "semaphores" => (await instance.Semaphores.ListAsync("", "", 10, default)).Unreadable,
             "elections" => (await instance.Elections.ListAsync("", "", 10, default)).Unreadable,
@@ -131,7 +129,6 @@ public sealed class UnreadableResourceTests
             "counters" => instance.Counters.RemoveAsync("bad", StateCondition.None, null, default),
             "fences" => instance.Fences.RemoveAsync("bad", null, default),
             "config" => instance.Configuration.RemoveAsync("bad", StateCondition.None, null),
-            "barriers" => instance.Barriers.BreakAsync("bad", null),
             "locks" => instance.Locks.ForceReleaseAsync("bad", s_force),
             "semaphores" => instance.Semaphores.RemoveAsync("bad", s_force, StateCondition.None, null),
             "elections" => instance.Elections.DeposeAsync("bad", s_force),

@@ -2,7 +2,6 @@ using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Testing;
@@ -68,30 +67,6 @@ public sealed class StreamAlignmentTests
                     await near.Groups.LeaveAsync("g", lease.LeaseId, null);
                 },
                 events => Assert.Single(events, change => change is { Type: GroupEventType.Joined } or { State.Members: [_] })
-            );
-        });
-
-    [Fact]
-    public Task Barrier_stream_does_not_keep_a_participant_that_arrived_and_left() =>
-        Scenario.RunAsync(async site =>
-        {
-            (Coordination far, Coordination near) = Start(site);
-
-            await AtEveryOffsetAsync(
-                site,
-                () => far.Barriers.ListenAsync("b", null, default),
-                () =>
-                    near.Barriers.ArriveAsync(
-                        "b",
-                        new ArriveOptions
-                        {
-                            Participant = "ann",
-                            Parties = 2,
-                            Wait = s_brief,
-                        },
-                        default
-                    ),
-                events => Assert.True(events[^1] is { Type: BarrierEventType.Left } or { State.Participants: [] }, events[^1].ToString())
             );
         });
 

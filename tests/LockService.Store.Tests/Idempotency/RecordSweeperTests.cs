@@ -1,7 +1,6 @@
 using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Testing;
@@ -64,30 +63,19 @@ public sealed class RecordSweeperTests
             Assert.Equal(0, await CountAsync(site));
         });
 
-    [Theory]
-    [InlineData("lock")]
-    [InlineData("barrier")]
-    public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait(string kind) =>
+    [Fact]
+    public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait() =>
         Scenario.RunAsync(async site =>
         {
             (Coordination first, Coordination second) = (site.Start(), site.Start());
             TimeSpan wait = TimeSpan.FromMinutes(5);
             var options = new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromHours(1) };
-            var arrival = new ArriveOptions
-            {
-                Participant = "a",
-                Parties = 2,
-                Wait = wait,
-            };
             LockGrant held = await TestInstances.GrantedAsync(first.Locks.AcquireAsync("l", options, default));
             KeyedRequest key = Key("k", s_short);
-            Task waiting =
-                kind == "lock"
-                    ? second.Locks.AcquireAsync("l", options with { Wait = wait, Key = key }, default)
-                    : second.Barriers.ArriveAsync("b", arrival with { Key = key }, default);
+            Task waiting = second.Locks.AcquireAsync("l", options with { Wait = wait, Key = key }, default);
             await site.PassAsync(4 * s_short);
 
-            await (kind == "lock" ? first.Locks.ReleaseAsync("l", held.LeaseId, null) : first.Barriers.OpenAsync("b", null));
+            await first.Locks.ReleaseAsync("l", held.LeaseId, null);
             await waiting;
 
             string path = $"{Records}/{key.Shard}/{key.Digest}";

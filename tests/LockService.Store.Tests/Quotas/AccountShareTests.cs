@@ -2,7 +2,6 @@ using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
@@ -47,8 +46,6 @@ public sealed class AccountShareTests
     [InlineData("election values")]
     [InlineData("group members")]
     [InlineData("group member updates")]
-    [InlineData("barrier participants")]
-    [InlineData("barrier results")]
     [InlineData("once values")]
     [InlineData("queues")]
     [InlineData("messages")]
@@ -162,9 +159,8 @@ public sealed class AccountShareTests
         {
             Coordination instance = Start(site);
             // The greedy account's dequeue must be rejected. Ordinary data cannot achieve that, because part of the quota is a reserve that
-            // ordinary writes may not use but dequeues may. The results of an existing barrier may use that reserve too, so fill it with
-            // those.
-            await FillAsync(Greedy, i => StoreAsync(site, instance, "barrier results", i));
+            // ordinary writes may not use but dequeues may. Leases may use that reserve too, so fill it with those.
+            await FillAsync(Greedy, i => StoreAsync(site, instance, "locks", i));
             await AsAsync(Modest, () => instance.Queues.SetAsync("q", new QueueSettings(), StateCondition.None, null, default));
             Task<IReadOnlyList<LeasedMessage>> greedy = DequeueAsync(Greedy, max: 20);
             Task<IReadOnlyList<LeasedMessage>> modest = DequeueAsync(Modest, max: 1);
@@ -347,28 +343,6 @@ public sealed class AccountShareTests
             case "group member updates":
                 MemberLease? member = await instance.Groups.JoinAsync("g", new JoinOptions { Member = name, Ttl = s_day }, default);
                 await instance.Groups.RenewAsync("g", member!.LeaseId, null, s_body, null, default);
-                break;
-            case "barrier participants":
-                var arrival = new ArriveOptions
-                {
-                    Participant = name,
-                    Parties = 20,
-                    Data = s_body,
-                    Wait = wait,
-                };
-                await StartWaitingAsync(site, instance.Barriers.ArriveAsync($"b{i / 10}", arrival, default));
-                break;
-            case "barrier results":
-                await instance.Barriers.ArriveAsync(
-                    "b",
-                    new ArriveOptions
-                    {
-                        Participant = "me",
-                        Parties = 1,
-                        Data = s_body,
-                    },
-                    default
-                );
                 break;
             case "once values":
                 var loader = (OnceResult.Loader)await instance.Once.GetAsync(name, s_lock, default);

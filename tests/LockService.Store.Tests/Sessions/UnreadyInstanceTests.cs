@@ -1,6 +1,5 @@
 using LockService.Recipes;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.RateLimits;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -22,7 +21,6 @@ public sealed class UnreadyInstanceTests
     [InlineData("dequeue")]
     [InlineData("counter")]
     [InlineData("configuration")]
-    [InlineData("barrier")]
     [InlineData("rate limit")]
     [InlineData("stream")]
     public Task Wait_survives_an_election_and_ends_in_every_longer_outage(string kind) =>
@@ -90,16 +88,6 @@ public sealed class UnreadyInstanceTests
                 "dequeue" => instance.Queues.DequeueAsync(name, 1, s_long, s_long, null, default),
                 "counter" => instance.Counters.WaitAsync(name, 1, long.MaxValue, null, s_long, default),
                 "configuration" => instance.Configuration.GetAsync(name, null, null, s_long, default),
-                "barrier" => instance.Barriers.ArriveAsync(
-                    name,
-                    new ArriveOptions
-                    {
-                        Participant = "ann",
-                        Parties = 2,
-                        Wait = s_long,
-                    },
-                    default
-                ),
                 "rate limit" => instance.RateLimits.TakeAsync(name, oneToken with { Wait = s_long }, null, default),
                 _ => ReadStreamAsync(instance, name),
             }

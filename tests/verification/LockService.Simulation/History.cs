@@ -1,6 +1,5 @@
 using LockService.EmbeddedStore.Storage;
 using LockService.EmbeddedStore.Tree;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Simulation.Faults;
 using LockService.Simulation.Streams;
 using LockService.Simulation.Workloads;
@@ -84,7 +83,6 @@ internal sealed class History
             WorkloadKind.Semaphores => new LeaseWorkload(_cluster, LeaseKind.Permits),
             WorkloadKind.Counters => new CounterWorkload(_cluster),
             WorkloadKind.Groups => new GroupWorkload(_cluster),
-            WorkloadKind.Barriers => new BarrierWorkload(_cluster),
             WorkloadKind.Queues => new QueueWorkload(_cluster),
             WorkloadKind.MixedQueues => new MixedQueueWorkload(_cluster),
             WorkloadKind.Configuration => new ConfigWorkload(_cluster),
@@ -121,7 +119,7 @@ internal sealed class History
     }
 
     /// <summary>
-    /// Waits until all holders, waiters, barrier participants and bound keys are gone, and reports any that remain. The time limit includes
+    /// Waits until all holders, waiters and bound keys are gone, and reports any that remain. The time limit includes
     /// a sweep interval: if the only instance that tracked a lease has crashed, its TTL starts again only when a sweep finds it.
     /// </summary>
     private async Task SettleAsync()
@@ -129,7 +127,7 @@ internal sealed class History
         TimeSpan limit =
             Time + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + (2 * s_longestLease) + TimeSpan.FromSeconds(10);
         _left.AddRange(
-            (await WaitUntilGoneAsync(() => [.. Contenders(), .. BarrierParticipants(), .. BoundKeys()], limit)).Select(path =>
+            (await WaitUntilGoneAsync(() => [.. Contenders(), .. BoundKeys()], limit)).Select(path =>
                 $"Leaked znode: {path}"
             )
         );
@@ -165,14 +163,6 @@ internal sealed class History
             select contender.Path,
         ];
     }
-
-    /// <summary>The barriers that still have participants.</summary>
-    private IEnumerable<string> BarrierParticipants() =>
-        Read().Find($"{_cluster.Options.Root}/barriers") is { } parent
-            ? parent
-                .Children.Where(barrier => barrier.Children.Any() || BarrierDocument.Parse(barrier.Data) is { IsEmpty: false })
-                .Select(barrier => barrier.Path)
-            : [];
 
     /// <summary>The configuration keys that were bound to a lease and still have a value.</summary>
     private IEnumerable<string> BoundKeys() =>

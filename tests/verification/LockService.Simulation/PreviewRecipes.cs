@@ -1,5 +1,4 @@
 using LockService.Recipes;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
@@ -15,8 +14,6 @@ internal static class PreviewRecipes
     extension(Coordination instance)
     {
         internal GroupRecipe Groups => instance.Get<GroupRecipe>();
-
-        internal BarrierRecipe Barriers => instance.Get<BarrierRecipe>();
 
         internal OnceRecipe Once => instance.Get<OnceRecipe>();
 

@@ -263,25 +263,6 @@ internal static class Mutants
         },
     ];
 
-    /// <summary>Mutants that remove a safeguard of barriers.</summary>
-    private static readonly Mutant[] s_barriers =
-    [
-        new()
-        {
-            Name = "barrier-timeout-ignores-release",
-            Guard = "A participant that times out checks whether its generation was released in the meantime.",
-            Checker = "barriers",
-            Edits =
-            [
-                new(
-                    Preview + "Barriers/ArrivalRunner.cs",
-                    "if (step.State == ParticipantState.NotListed && arrival.Generation is not null",
-                    "if (step.State == ParticipantState.LivenessUnknown && arrival.Generation is not null"
-                ),
-            ],
-        },
-    ];
-
     /// <summary>
     /// Returns edits that break FIFO order: later requests may overtake any waiter for which <paramref name="condition"/>, a C# expression,
     /// is true.
@@ -295,5 +276,5 @@ internal static class Mutants
             ),
         ];
 
-    internal static IReadOnlyList<Mutant> All { get; } = [.. s_locks, .. s_changes, .. s_recovery, .. s_queues, .. s_groups, .. s_barriers];
+    internal static IReadOnlyList<Mutant> All { get; } = [.. s_locks, .. s_changes, .. s_recovery, .. s_queues, .. s_groups];
 }

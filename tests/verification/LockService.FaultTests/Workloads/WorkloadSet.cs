@@ -22,7 +22,6 @@ internal static class WorkloadSet
             new SemaphoreFaultWorkload(newCaller(), logs, start, seed),
             new GroupFaultWorkload(newCaller(), start, seed),
             new CounterFaultWorkload(newCaller(), NewIdleCaller(), start, seed),
-            new BarrierFaultWorkload(newCaller(), start, seed),
             new QueueFaultWorkload(newCaller(), seed),
             new ConfigFaultWorkload(newCaller(), NewIdleCaller(), start, seed),
             new RateLimitFaultWorkload(newCaller(), start, seed),

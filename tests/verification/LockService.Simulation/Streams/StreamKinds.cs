@@ -1,7 +1,6 @@
 using System.Text;
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Semaphores;
@@ -92,28 +91,6 @@ internal static class StreamKinds
 
         static IEnumerable<(string, string)> Entries(GroupState state) =>
             state.Members.Select(member => (member.Member, $"{member.Weight}"));
-    }
-
-    internal static IStreamWatcher Barrier(Cluster cluster, string name)
-    {
-        return Watch<BarrierEvent>(
-            cluster,
-            new(
-                name,
-                (service, after, aborted) => service.Barriers.ListenAsync(name, after, aborted),
-                (view, next) =>
-                    next.Type switch
-                    {
-                        BarrierEventType.Resync => view.Reset(Entries(next.State!)),
-                        BarrierEventType.Arrived => view.TryAdd(next.Participant!, ""),
-                        BarrierEventType.Left => view.Remove(next.Participant!),
-                        _ => view.Reset([]),
-                    },
-                async (service, aborted) => View.Of(Entries(await service.Barriers.GetAsync(name, aborted)))
-            )
-        );
-
-        static IEnumerable<(string, string)> Entries(BarrierState state) => state.Participants.Select(arrived => (arrived.Participant, ""));
     }
 
     /// <summary>Watches one key. Its stream may report the removal of a value that it has not reported.</summary>

@@ -14,8 +14,6 @@ internal enum WorkloadKind
 
     Groups,
 
-    Barriers,
-
     Counters,
 
     Queues,
