@@ -1,6 +1,5 @@
 using LockService.Recipes.Preview.Bridges;
 using LockService.Recipes.Preview.Configuration;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Preview.RateLimits;
@@ -25,7 +24,6 @@ internal static class PreviewRegistration
         services.AddOnce();
         services.AddConfiguration();
         services.AddRateLimits();
-        services.AddFences();
         services.AddTransactions();
         services.AddBridges();
     }

@@ -11,22 +11,19 @@ public enum PreviewFeatures
     Groups = 1 << 0,
 
     /// <summary>Rate limits.</summary>
-    RateLimits = 1 << 3,
+    RateLimits = 1 << 1,
 
     /// <summary>Shared configuration.</summary>
-    Configuration = 1 << 4,
+    Configuration = 1 << 2,
 
     /// <summary>Values that are computed once.</summary>
-    Once = 1 << 5,
-
-    /// <summary>Fences.</summary>
-    Fences = 1 << 6,
+    Once = 1 << 3,
 
     /// <summary>Transactions.</summary>
-    Transactions = 1 << 7,
+    Transactions = 1 << 4,
 
     /// <summary>Locks that are shared with Curator or kazoo clients.</summary>
-    Bridges = 1 << 11,
+    Bridges = 1 << 5,
 
     /// <summary>Every preview feature of this version.</summary>
     All = (Bridges << 1) - 1,

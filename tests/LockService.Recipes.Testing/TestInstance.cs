@@ -5,7 +5,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Preview;
 using LockService.Recipes.Preview.Configuration;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Preview.RateLimits;
@@ -91,8 +90,6 @@ internal sealed class TestInstance : IAsyncDisposable
     internal TransactionRecipe Transactions => _instance.Transactions;
 
     internal ConfigurationRecipe Configuration => _instance.Configuration;
-
-    internal FenceRecipe Fences => _instance.Fences;
 
     internal OnceRecipe Once => _instance.Once;
 

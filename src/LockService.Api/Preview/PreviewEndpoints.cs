@@ -1,5 +1,4 @@
 using LockService.Api.Preview.Configuration;
-using LockService.Api.Preview.Fences;
 using LockService.Api.Preview.Groups;
 using LockService.Api.Preview.Once;
 using LockService.Api.Preview.RateLimits;
@@ -16,7 +15,6 @@ internal static class PreviewEndpoints
         routes.MapConfig();
         routes.MapOnce();
         routes.MapRateLimits();
-        routes.MapFences();
         routes.MapTransactions();
     }
 }

@@ -16,7 +16,6 @@ internal sealed class FeatureOptions : IValidatableObject
         ["rate-limits"] = PreviewFeatures.RateLimits,
         ["config"] = PreviewFeatures.Configuration,
         ["once"] = PreviewFeatures.Once,
-        ["fences"] = PreviewFeatures.Fences,
         ["transactions"] = PreviewFeatures.Transactions,
         ["bridges"] = PreviewFeatures.Bridges,
     };

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
 using LockService.Contracts.Preview.Configuration;
-using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Groups;
 using LockService.Contracts.Preview.Once;
 using LockService.Contracts.Preview.RateLimits;
@@ -14,7 +13,6 @@ internal static class PreviewJson
     internal static IJsonTypeInfoResolver Default { get; } =
         JsonTypeInfoResolver.Combine(
             GroupJson.Default,
-            FenceJson.Default,
             RateLimitJson.Default,
             OnceJson.Default,
             ConfigJson.Default,

@@ -3,7 +3,6 @@ using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Queues;
 
 namespace LockService.Recipes.Preview.Transactions;
@@ -71,9 +70,6 @@ public abstract record TransactionOperation
     /// <summary>Releases a lease of any kind except a message lease.</summary>
     public sealed record Release(string LeaseId) : TransactionOperation;
 
-    /// <summary>See <see cref="FenceRecipe.PassAsync"/>.</summary>
-    public sealed record Pass(string Resource, long FencingToken) : TransactionOperation;
-
     /// <summary>Reads a resource, including the effects of earlier operations. Locks can be read only in a read-only transaction.</summary>
     public sealed record Read(ReadKind Kind, string Name) : TransactionOperation;
 }
@@ -123,11 +119,6 @@ public enum OperationRejection
     /// <summary>The queue is full.</summary>
     QueueFull,
 
-    /// <summary>
-    /// The fence has already accepted a higher fencing token; <see cref="OperationResult.Value"/> is the highest accepted token.
-    /// </summary>
-    StaleToken,
-
     /// <summary>There is nothing to remove.</summary>
     NotFound,
 
@@ -141,7 +132,7 @@ public sealed record OperationResult
     /// <summary>Why the operation was rejected, if it was.</summary>
     public OperationRejection Rejection { get; init; }
 
-    /// <summary>The value of a counter, or the highest token of a fence.</summary>
+    /// <summary>The value of a counter.</summary>
     public long? Value { get; init; }
 
     /// <summary>The value of a counter before an increment.</summary>

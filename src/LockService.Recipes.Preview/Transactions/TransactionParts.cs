@@ -5,7 +5,6 @@ using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Queues.Deliveries;
 using LockService.Recipes.Queues.Enqueueing;
 using LockService.Store.Documents;
@@ -66,13 +65,6 @@ internal sealed class TransactionParts(string root)
             case TransactionOperation.SetCounter set:
                 Counter(set.Name).Apply(_ => new(true, set.Value, default));
                 return new OperationResult { Value = set.Value };
-            case TransactionOperation.Pass pass:
-                Decision<long?, CounterOutcome> highest = Fence(pass.Resource).Apply(fence => FenceRecipe.Pass(fence, pass.FencingToken));
-                return new OperationResult
-                {
-                    Rejection = highest.IsEffective ? default : OperationRejection.StaleToken,
-                    Value = highest.Outcome.Value,
-                };
             case TransactionOperation.Enqueue enqueue:
                 PendingEnqueue call = _enqueues[enqueue];
                 return Enqueues(enqueue.Queue).TryEnqueue(call)
@@ -176,9 +168,6 @@ internal sealed class TransactionParts(string root)
     private DocumentParticipant<long?, CounterOutcome> Counter(string name) =>
         (DocumentParticipant<long?, CounterOutcome>)_parts[(PartKind.Counter, name)];
 
-    private DocumentParticipant<long?, CounterOutcome> Fence(string name) =>
-        (DocumentParticipant<long?, CounterOutcome>)_parts[(PartKind.Fence, name)];
-
     private ConfigParticipant Config(string name) => (ConfigParticipant)_parts[(PartKind.Config, name)];
 
     private EnqueueParticipant Enqueues(string name) => (EnqueueParticipant)_parts[(PartKind.Enqueue, name)];
@@ -198,7 +187,6 @@ internal sealed class TransactionParts(string root)
 internal enum PartKind
 {
     Counter,
-    Fence,
     Config,
     Enqueue,
     Ack,

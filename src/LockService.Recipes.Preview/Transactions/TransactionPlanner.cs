@@ -1,7 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Queues;
 using LockService.Store;
 
@@ -11,7 +10,6 @@ namespace LockService.Recipes.Preview.Transactions;
 internal sealed class TransactionPlanner(
     LeasePlanner leases,
     CounterRecipe counters,
-    FenceRecipe fences,
     ConfigStore keys,
     QueueRecipe queues,
     CoordinationOptions options
@@ -63,9 +61,6 @@ internal sealed class TransactionPlanner(
                 break;
             case TransactionOperation.SetCounter set:
                 AddCounter(parts, set.Name);
-                break;
-            case TransactionOperation.Pass pass:
-                parts.GetOrAdd(PartKind.Fence, pass.Resource, () => fences.Enlist(pass.Resource));
                 break;
             case TransactionOperation.Enqueue enqueue:
                 parts.GetOrAdd(PartKind.Enqueue, enqueue.Queue, () => queues.EnlistEnqueue(enqueue.Queue));

@@ -4,14 +4,11 @@ using LockService.Store.Documents;
 
 namespace LockService.Recipes.Counters;
 
-/// <summary>The document format of counters and fences: decimal text, as kazoo's <c>Counter</c> writes it.</summary>
+/// <summary>The document format of counters: decimal text, as kazoo's <c>Counter</c> writes it.</summary>
 internal static class CounterKind
 {
     internal static DocumentKind<long?, CounterOutcome> Counters { get; } =
         new("counters", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
-
-    internal static DocumentKind<long?, CounterOutcome> Fences { get; } =
-        new("fences", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
 
     private static long? Read(ReadOnlyMemory<byte> data) =>
         long.TryParse(data.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) ? number : null;

@@ -191,10 +191,6 @@ internal sealed class BaselineScript(Caller caller)
         await NowAndRetryAsync("DELETE /v1/counters/deleted");
         Later(404, "GET /v1/counters/deleted");
         Later(200, "POST /v1/counters/deleted/increment");
-
-        await NowAsync("POST /v1/fences/disk/pass", new { fencingToken = 7 });
-        Later(409, "POST /v1/fences/disk/pass", new { fencingToken = 6 });
-        Later(200, "POST /v1/fences/disk/pass", new { fencingToken = 8 });
     }
 
     private async Task QueuesAsync()

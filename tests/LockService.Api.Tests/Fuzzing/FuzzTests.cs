@@ -26,15 +26,15 @@ public sealed class FuzzTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(200, "application/json", """{"resource":"a","highest":1}""", null)]
+    [InlineData(200, "application/json", """{"items":[]}""", null)]
     [InlineData(503, "application/problem+json", "{}", "server error")]
     [InlineData(504, "application/problem+json", "{}", "server error")]
-    [InlineData(201, "application/json", """{"resource":"a","highest":1}""", "undocumented status")]
-    [InlineData(200, "text/plain", """{"resource":"a","highest":1}""", "undocumented media type")]
+    [InlineData(201, "application/json", """{"items":[]}""", "undocumented status")]
+    [InlineData(200, "text/plain", """{"items":[]}""", "undocumented media type")]
     [InlineData(200, "application/json", "{", "invalid JSON")]
-    [InlineData(200, "application/json", """{"resource":"a"}""", "body does not match")]
-    [InlineData(200, "application/json", """{"resource":"a","highest":"1"}""", "body does not match")]
-    [InlineData(200, "application/json", """{"resource":"a","highest":1,"more":1}""", "body does not match")]
+    [InlineData(200, "application/json", "{}", "body does not match")]
+    [InlineData(200, "application/json", """{"items":"1"}""", "body does not match")]
+    [InlineData(200, "application/json", """{"items":[],"more":1}""", "body does not match")]
     [InlineData(
         404,
         "application/problem+json",
@@ -49,9 +49,9 @@ public sealed class FuzzTests(ITestOutputHelper output)
     )]
     public void Checker_accepts_only_documented_responses(int status, string mediaType, string body, string? expected)
     {
-        ApiOperation getFence = ApiDocument.Committed.Operations.Single(operation => operation.Id == "getFence");
+        ApiOperation history = ApiDocument.Committed.Operations.Single(operation => operation.Id == "getConfigHistory");
 
-        string? error = new ResponseChecker(ApiDocument.Committed).FindError(getFence, status, mediaType, body);
+        string? error = new ResponseChecker(ApiDocument.Committed).FindError(history, status, mediaType, body);
 
         Assert.Equal(expected, expected is null ? error : error?[..expected.Length]);
     }

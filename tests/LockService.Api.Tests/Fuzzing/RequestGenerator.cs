@@ -55,7 +55,6 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
             "putConfig",
             "deleteConfig",
             "release",
-            "pass",
             "read",
         ],
     };

@@ -56,7 +56,7 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
     [Fact]
     public async Task Transaction_that_mentions_a_disabled_feature_is_not_applied()
     {
-        await using InProcessService service = await StartAsync("config,fences");
+        await using InProcessService service = await StartAsync("config");
         string increment = $$$""" "then":[{"increment":{"counter":"{{{_name}}}"}}] """;
         string[] uses =
         [
@@ -64,7 +64,6 @@ public sealed class DisabledFeatureTests(ServiceFixture fixture)
             """ "else":[{"putConfig":{"key":"k","value":1}}] """,
             """ "else":[{"deleteConfig":{"key":"k"}}] """,
             """ "else":[{"read":{"config":"k"}}] """,
-            """ "else":[{"pass":{"resource":"r","fencingToken":1}}] """,
         ];
 
         foreach (string use in uses)

@@ -21,7 +21,6 @@ public class NameTests(ServiceFixture fixture)
     [InlineData("counters", "/increment", "{}")]
     [InlineData("queues", "/enqueue", """{"body":1}""")]
     [InlineData("rate-limits", "/take", """{"limit":2,"windowMs":600000}""")]
-    [InlineData("fences", "/pass", """{"fencingToken":3}""")]
     public async Task Resource_is_used_read_and_listed_under_its_name(string kind, string verb, string body)
     {
         Answer used = await fixture.Caller.PostAsync($"/v1/{kind}/{Escaped}{verb}", body);

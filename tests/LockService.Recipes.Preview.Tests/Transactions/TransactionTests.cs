@@ -83,17 +83,16 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             new TransactionOperation.PutConfig("k", Value("1")),
             new TransactionOperation.PutConfig("k", Value("2")),
             new TransactionOperation.Read(ReadKind.Config, "k"),
-            new TransactionOperation.Pass("f", 7),
         ];
 
         var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [], steps));
-        var refused = Assert.IsType<TransactionAnswer.Rejected>(await RunAsync(one, [], [.. steps, new TransactionOperation.Pass("f", 6)]));
+        var refused = Assert.IsType<TransactionAnswer.Rejected>(await RunAsync(one, [], [.. steps, new TransactionOperation.Increment("c", new IncrementOptions { Max = 7 })]));
 
         Assert.Equal([5, 7, 7], done.Results.Take(3).Select(result => result.Value));
         Assert.Null(done.Results[3].Config);
         Assert.Equal((2L, "2"), (done.Results[6].Config!.Version, Encoding.UTF8.GetString(done.Results[6].Body!.Value.Span)));
         Assert.Equal(done.Results[2].Version, (await one.Counters.GetAsync("c", default))!.Version);
-        Assert.Equal((8, OperationRejection.StaleToken, 7), (refused.Index, refused.Result.Rejection, refused.Result.Value));
+        Assert.Equal((7, OperationRejection.OutOfRange, 7), (refused.Index, refused.Result.Rejection, refused.Result.Value));
         Assert.Equal(2, (await one.Configuration.ListVersionsAsync("k", default))!.Count);
     }
 

@@ -1,6 +1,5 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
-using LockService.Recipes.Preview.Barriers;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -12,7 +11,7 @@ using Xunit;
 
 namespace LockService.Recipes.Tests.Leases;
 
-/// <summary>The cost of a change does not grow with the number of waiters, holders or participants.</summary>
+/// <summary>The cost of a change does not grow with the number of waiters or holders.</summary>
 public sealed class LongQueueTests
 {
     private const int MaxRequestBytes = 256 * 1024;
@@ -58,38 +57,6 @@ public sealed class LongQueueTests
             Assert.InRange((network.BytesSent - sent) / Handovers, 0, 20_000);
             LeaseDocument stored = await site.Observer.QueueAsync("s", "semaphores");
             Assert.Equal(permits, stored.Held);
-        });
-
-    [Fact]
-    public Task Arrival_at_a_barrier_does_not_rewrite_the_other_participants() =>
-        Scenario.RunAsync(async site =>
-        {
-            const int Parties = 300;
-            VirtualNetwork network = site.NewNetwork();
-            Coordination[] instances = [site.Start(network: network), site.Start()];
-            List<Task<ArriveResult>> arrivals = [.. Enumerable.Range(2, Parties - 2).Select(ArriveAsync)];
-            await site.PassAsync(s_second);
-            long sent = network.BytesSent;
-
-            arrivals.Add(ArriveAsync(0));
-            await site.PassAsync(s_second);
-
-            Assert.InRange(network.BytesSent - sent, 0, 20_000);
-            Assert.All(await Task.WhenAll([.. arrivals, ArriveAsync(1)]), result => Assert.IsType<ArriveResult.Passed>(result));
-            Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/barriers/b"))!.Names);
-
-            Task<ArriveResult> ArriveAsync(int i) =>
-                instances[i % 2]
-                    .Barriers.ArriveAsync(
-                        "b",
-                        new ArriveOptions
-                        {
-                            Participant = $"{i}",
-                            Parties = Parties,
-                            Key = Key($"{i}"),
-                        },
-                        default
-                    );
         });
 
     [Theory]

@@ -15,7 +15,7 @@ using Xunit;
 namespace LockService.Store.Tests.Documents;
 
 /// <summary>
-/// Every kind of write to rate limits, fences, once values and configuration keys is applied exactly once when its request, reply or
+/// Every kind of write to rate limits, once values and configuration keys is applied exactly once when its request, reply or
 /// session is lost.
 /// </summary>
 public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRunner underLosses) : IClassFixture<ZooKeeperFixture>
@@ -30,7 +30,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
     public enum Change
     {
         Take,
-        Pass,
         Publish,
         Put,
         RollBack,
@@ -41,8 +40,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
     [Theory]
     [InlineData(Change.Take, false)]
     [InlineData(Change.Take, true)]
-    [InlineData(Change.Pass, false)]
-    [InlineData(Change.Pass, true)]
     [InlineData(Change.Publish, false)]
     [InlineData(Change.Publish, true)]
     [InlineData(Change.Put, false)]
@@ -67,7 +64,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                     default
                 );
                 await elsewhere.RateLimits.TakeAsync("a", s_slow, null, default);
-                await elsewhere.Fences.PassAsync("f", 1, null, default);
                 var asked = new AcquireOptions { Owner = "loader", Ttl = TimeSpan.FromMinutes(5) };
                 string lease = Assert.IsType<OnceResult.Loader>(await elsewhere.Once.GetAsync("v", asked, default)).Grant.LeaseId;
                 await instance.Time.KnownAsync(default);
@@ -83,9 +79,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                     case Change.Take:
                         Assert.Equal(3, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
                         break;
-                    case Change.Pass:
-                        Assert.Equal(7, await elsewhere.Fences.GetAsync("f", default));
-                        break;
                     case Change.Publish:
                         var reader = Assert.IsType<OnceResult.Reader>(await elsewhere.Once.GetAsync("v", asked, default));
                         Assert.Equal("1", Encoding.UTF8.GetString(reader.Json.Span));
@@ -96,7 +89,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                 {
                     Assert.Equal(1, (await elsewhere.Counters.GetAsync("t", default))!.Value);
                     Assert.Equal(1, (await elsewhere.Queues.GetAsync("q", default))!.Ready);
-                    Assert.Equal(9, await elsewhere.Fences.GetAsync("f", default));
                 }
                 else if (change >= Change.Put)
                 {
@@ -128,7 +120,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
         change switch
         {
             Change.Take => (await instance.RateLimits.TakeAsync("a", s_slow, key, default)).IsAllowed,
-            Change.Pass => (await instance.Fences.PassAsync("f", 7, key, default)).Passed,
             Change.Publish => await instance.Once.PublishAsync("v", lease, "1"u8.ToArray(), TimeSpan.FromHours(1), key, default),
             Change.Put => await instance.Configuration.PutAsync("c", Text("new"), StateCondition.None, key) is { Version: 2 },
             Change.RollBack => await instance.Configuration.RollBackAsync("c", 1, "me", StateCondition.None, key)
@@ -139,7 +130,6 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                     new TransactionOperation.Increment("t", new IncrementOptions()),
                     new TransactionOperation.Enqueue("q", [new NewMessage(TestMessages.Bodies(1)[0])]),
                     new TransactionOperation.PutConfig("c", Text("new")),
-                    new TransactionOperation.Pass("f", 9),
                     new TransactionOperation.Release(lease),
                 ],
                 [],

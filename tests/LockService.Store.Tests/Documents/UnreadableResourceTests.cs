@@ -2,6 +2,7 @@ using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration.Storage;
+using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
@@ -22,7 +23,6 @@ public sealed class UnreadableResourceTests
 
     [Theory]
     [InlineData("counters", "1.5")]
-    [InlineData("fences", "garbage")]
     [InlineData("config", "garbage")]
     [InlineData("locks", "garbage")]
     [InlineData("semaphores", "garbage")]
@@ -114,7 +114,6 @@ public sealed class UnreadableResourceTests
         kind switch
         {
             "counters" => (await instance.Counters.ListAsync("", "", 10, default)).Unreadable,
-            "fences" => (await instance.Fences.ListAsync("", "", 10, default)).Unreadable,
             "config" => (await instance.Configuration.ListAsync("", "", 10, withBodies: false, default)).Unreadable,
             "locks" => (await instance.Locks.ListAsync("", "", 10, default)).Unreadable,
             "semaphores" => (await instance.Semaphores.ListAsync("", "", 10, default)).Unreadable,
@@ -127,7 +126,6 @@ public sealed class UnreadableResourceTests
         kind switch
         {
             "counters" => instance.Counters.RemoveAsync("bad", StateCondition.None, null, default),
-            "fences" => instance.Fences.RemoveAsync("bad", null, default),
             "config" => instance.Configuration.RemoveAsync("bad", StateCondition.None, null),
             "locks" => instance.Locks.ForceReleaseAsync("bad", s_force),
             "semaphores" => instance.Semaphores.RemoveAsync("bad", s_force, StateCondition.None, null),

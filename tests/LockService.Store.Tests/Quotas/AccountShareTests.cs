@@ -35,7 +35,6 @@ public sealed class AccountShareTests
 
     [Theory]
     [InlineData("counters")]
-    [InlineData("fences")]
     [InlineData("rate limits")]
     [InlineData("locks")]
     [InlineData("lock metadata")]
@@ -292,9 +291,6 @@ public sealed class AccountShareTests
         {
             case "counters":
                 await instance.Counters.IncrementAsync(name, new IncrementOptions(), default);
-                break;
-            case "fences":
-                await instance.Fences.PassAsync(name, 1, null, default);
                 break;
             case "rate limits":
                 await instance.RateLimits.TakeAsync(name, new TakeOptions { Limit = 1, Window = s_day }, null, default);

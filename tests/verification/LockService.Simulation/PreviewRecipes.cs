@@ -1,6 +1,5 @@
 using LockService.Recipes;
 using LockService.Recipes.Preview.Configuration;
-using LockService.Recipes.Preview.Fences;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Preview.RateLimits;
@@ -20,8 +19,6 @@ internal static class PreviewRecipes
         internal ConfigurationRecipe Configuration => instance.Get<ConfigurationRecipe>();
 
         internal RateLimitRecipe RateLimits => instance.Get<RateLimitRecipe>();
-
-        internal FenceRecipe Fences => instance.Get<FenceRecipe>();
 
         internal TransactionRecipe Transactions => instance.Get<TransactionRecipe>();
     }

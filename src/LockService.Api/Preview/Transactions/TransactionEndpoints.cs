@@ -1,7 +1,6 @@
 using LockService.Api.Access;
 using LockService.Api.Counters;
 using LockService.Api.OpenApi;
-using LockService.Api.Preview.Fences;
 using LockService.Api.Problems;
 using LockService.Api.Queues;
 using LockService.Api.Requests;
@@ -42,7 +41,7 @@ internal static class TransactionEndpoints
     /// holds a lock. Operations run in order, and each sees the effects of the preceding ones. If one fails, nothing is applied, and the
     /// response is that operation's error with its `index`. A read-only transaction returns a consistent snapshot.
     /// </remarks>
-    private static async Task<Results<Ok<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost>> RunAsync(
+    private static async Task<Results<Ok<TransactionReply>, CounterOutOfRange, LeaseLost>> RunAsync(
         NamelessCommand<TransactionRequest> command,
         TransactionRecipe transactions,
         IOptions<FeatureOptions> features,
@@ -50,7 +49,11 @@ internal static class TransactionEndpoints
         CancellationToken cancellationToken
     )
     {
-        ThrowIfDisabled(command.Body, features.Value.Disabled);
+        if (features.Value.Disabled.HasFlag(PreviewFeatures.Configuration) && UsesConfiguration(command.Body))
+        {
+            throw new ProblemException(new RequiredFeature(PreviewFeatures.Configuration).ToProblem());
+        }
+
         string caller = CallerAddress.NameOf(context);
         TransactionAnswer result = await transactions.RunAsync(
             [.. command.Body.If.Select(condition => condition.ToRecipe())],
@@ -71,39 +74,19 @@ internal static class TransactionEndpoints
         );
     }
 
-    /// <summary>Checks both branches, so that the rejection does not depend on the state that the conditions read.</summary>
-    private static void ThrowIfDisabled(TransactionRequest request, PreviewFeatures disabled)
-    {
-        foreach (PreviewFeatures feature in request.If.Select(FeatureOf).Concat(request.Then.Concat(request.Else).Select(FeatureOf)))
-        {
-            if ((feature & disabled) != 0)
-            {
-                throw new ProblemException(new RequiredFeature(feature).ToProblem());
-            }
-        }
-    }
+    /// <summary>Checks both branches, so that a rejection does not depend on the state that the conditions read.</summary>
+    private static bool UsesConfiguration(TransactionRequest request) =>
+        request.If.Any(condition => condition.Config is not null)
+        || request
+            .Then.Concat(request.Else)
+            .Any(operation => operation is { PutConfig: not null } or { DeleteConfig: not null } or { Read.Config: not null });
 
-    private static PreviewFeatures FeatureOf(TransactionConditionRequest condition) =>
-        condition.Config is null ? PreviewFeatures.None : PreviewFeatures.Configuration;
-
-    private static PreviewFeatures FeatureOf(TransactionOperationRequest operation) =>
-        operation switch
-        {
-            { PutConfig: not null } or { DeleteConfig: not null } or { Read.Config: not null } => PreviewFeatures.Configuration,
-            { Pass: not null } => PreviewFeatures.Fences,
-            _ => PreviewFeatures.None,
-        };
-
-    private static Results<Ok<TransactionReply>, CounterOutOfRange, StaleToken, LeaseLost> Reject(TransactionAnswer.Rejected rejected) =>
+    private static Results<Ok<TransactionReply>, CounterOutOfRange, LeaseLost> Reject(TransactionAnswer.Rejected rejected) =>
         (rejected.Result.Rejection, rejected.Operation) switch
         {
             (OperationRejection.OutOfRange, TransactionOperation.Increment increment) => CounterOutOfRange
                 .WhenChanged(increment.Name, rejected.Result.Value!.Value)
                 .At(rejected.Index),
-            (OperationRejection.StaleToken, TransactionOperation.Pass pass) => new StaleToken(
-                pass.Resource,
-                rejected.Result.Value!.Value
-            ).At(rejected.Index),
             (OperationRejection.QueueFull, TransactionOperation.Enqueue enqueue) => throw new ProblemException(
                 new ProblemResult(QueueProblems.Full, $"The queue '{enqueue.Queue}' is full.").At(rejected.Index)
             ),

@@ -4,7 +4,6 @@ using LockService.Api.Preview.Configuration;
 using LockService.Api.Queues;
 using LockService.Contracts;
 using LockService.Contracts.Counters;
-using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Preview.Transactions;
 using LockService.Contracts.Queues;
 using LockService.Recipes.Counters;
@@ -56,7 +55,6 @@ internal static class TransactionTranslation
             ),
             { DeleteConfig: { } delete } => new TransactionOperation.DeleteConfig(delete.Key),
             { Release: { } release } => new TransactionOperation.Release(release.LeaseId),
-            { Pass: { } pass } => new TransactionOperation.Pass(pass.Resource, pass.FencingToken!.Value),
             { Read.Counter: { } name } => new TransactionOperation.Read(ReadKind.Counter, name),
             { Read.Config: { } name } => new TransactionOperation.Read(ReadKind.Config, name),
             _ => new TransactionOperation.Read(ReadKind.Lock, operation.Read!.Lock!),
@@ -71,7 +69,6 @@ internal static class TransactionTranslation
             { Enqueue: { } enqueue } => Json(enqueue.ToRequest().ToReply(result.MessageIds!)),
             { Ack: { } ack } => Json(new AckReply(ack.LeaseIds.Distinct(StringComparer.Ordinal).Count(), [])),
             { PutConfig: not null } => Json(result.Config!.ToReply()),
-            { Pass: { } pass } => Json(new FenceReply(pass.Resource, result.Value!.Value)),
             { Read.Counter: { } name } when result.Value is { } value => Json(
                 new CounterReply(name, value, result.Version, result.ModifiedAt)
             ),

@@ -3,7 +3,6 @@ using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using LockService.Contracts.Counters;
 using LockService.Contracts.Preview.Configuration;
-using LockService.Contracts.Preview.Fences;
 using LockService.Contracts.Queues;
 using LockService.Contracts.Validation;
 
@@ -36,9 +35,6 @@ public sealed record TransactionOperationRequest : IValidatableObject
     /// <summary>Releases a lease. The transaction fails if the lease has ended.</summary>
     public ReleaseRequest? Release { get; set; }
 
-    /// <summary>Checks a fencing token against a fence. The transaction fails if the token is stale.</summary>
-    public PassOperation? Pass { get; set; }
-
     /// <summary>
     /// Reads a resource, including the effects of the preceding operations. The result is null if the resource does not exist.
     /// </summary>
@@ -51,7 +47,7 @@ public sealed record TransactionOperationRequest : IValidatableObject
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        object?[] operations = [Increment, SetCounter, Enqueue, Ack, PutConfig, DeleteConfig, Release, Pass, Read];
+        object?[] operations = [Increment, SetCounter, Enqueue, Ack, PutConfig, DeleteConfig, Release, Read];
         int count = operations.Count(operation => operation is not null);
         if (count != 1)
         {
@@ -196,18 +192,6 @@ public sealed record DeleteConfigOperation
     /// <summary>The key's name.</summary>
     [Required, ResourceName("config", "admin")]
     public string Key { get; set; } = "";
-}
-
-/// <summary>Checks a fencing token against a fence. The transaction fails if the token is stale.</summary>
-public sealed record PassOperation
-{
-    /// <summary>The name of the resource that the fence protects.</summary>
-    [Required, ResourceName("fences", "use")]
-    public string Resource { get; set; } = "";
-
-    /// <inheritdoc cref="PassRequest.FencingToken"/>
-    [Required, Range(0, long.MaxValue)]
-    public long? FencingToken { get; set; }
 }
 
 /// <summary>The resource to read. Set exactly one field.</summary>

@@ -19,7 +19,7 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
               "else": [
                 { "setCounter": { "counter": "{{_name}}", "value": 1 } }, { "increment": { "counter": "{{_name}}", "by": 2 } },
                 { "enqueue": { "queue": "{{_name}}", "body": { "a": 1 } } }, { "putConfig": { "key": "{{_name}}", "value": [1] } },
-                { "read": { "config": "{{_name}}" } }, { "read": { "counter": "{{_name}}-none" } }, { "pass": { "resource": "{{_name}}", "fencingToken": 3 } },
+                { "read": { "config": "{{_name}}" } }, { "read": { "counter": "{{_name}}-none" } },
                 { "deleteConfig": { "key": "{{_name}}" } }, { "release": { "leaseId": "{{lease}}" } } ] }
             """
         );
@@ -32,9 +32,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         Assert.Equal(1, (int)results[3]!["version"]!);
         Assert.Equal("[1]", results[4]!["value"]!.ToJsonString());
         Assert.Null(results[5]);
-        Assert.Equal(3, (int)results[6]!["highest"]!);
+        Assert.Null(results[6]);
         Assert.Null(results[7]);
-        Assert.Null(results[8]);
         (await fixture.Caller.GetAsync($"/v1/leases/{lease}")).ExpectProblem(410, "lease-lost");
         (await fixture.Caller.GetAsync($"/v1/config/{_name}")).ExpectProblem(404, "not-found");
     }
@@ -95,7 +94,6 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     [InlineData("""{ "then": [{ "increment": { "counter": "a" }, "setCounter": { "counter": "a", "value": 1 } }] }""", "then[0]")]
     [InlineData("""{ "then": [{ "increment": { "counter": ".a" } }] }""", "then[0].increment.counter")]
     [InlineData("""{ "then": [{ "setCounter": { "counter": "a" } }] }""", "then[0].setCounter.value")]
-    [InlineData("""{ "then": [{ "pass": { "resource": "a" } }] }""", "then[0].pass.fencingToken")]
     [InlineData("""{ "then": [{ "read": { "lock": "a" } }, { "increment": { "counter": "a" } }] }""", "then[0].read.lock")]
     [InlineData("""{ "if": [{ "counter": "a" }], "then": [{ "read": { "counter": "a" } }] }""", "if[0]")]
     [InlineData("""{ "if": [{ "config": "a" }], "then": [{ "read": { "counter": "a" } }] }""", "if[0].etag")]

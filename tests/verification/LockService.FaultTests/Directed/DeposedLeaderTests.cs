@@ -39,11 +39,6 @@ public sealed class DeposedLeaderTests
             await writer.PutAsync($"/v1/config/{name}", "old");
             return new Trial(() => writer.PutAsync($"/v1/config/{name}", "new"), Get($"/v1/config/{name}"));
         },
-        ["fence"] = async (writer, _, name) =>
-        {
-            await writer.PostAsync($"/v1/fences/{name}/pass", new { fencingToken = 1 });
-            return new Trial(() => writer.PostAsync($"/v1/fences/{name}/pass", new { fencingToken = 2 }), Get($"/v1/fences/{name}"));
-        },
         ["lock"] = (writer, _, name) =>
             Task.FromResult(new Trial(() => writer.PostAsync($"/v1/locks/{name}/acquire", s_lease), Get($"/v1/locks/{name}"))),
         ["rejection"] = async (writer, idle, name) =>
