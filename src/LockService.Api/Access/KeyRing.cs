@@ -36,7 +36,14 @@ internal sealed class KeyRing
             var permissions = new Permissions(principal.Permissions.Select(text => Permission.Parse(text)!));
             foreach (PrincipalKey key in principal.Keys)
             {
-                Credential credential = Keep(before?._keys.GetValueOrDefault(key.Id), principal.Name, permissions, key.Id, key.Hash!, clock);
+                Credential credential = Keep(
+                    before?._keys.GetValueOrDefault(key.Id),
+                    principal.Name,
+                    permissions,
+                    key.Id,
+                    key.Hash!,
+                    clock
+                );
                 credential.ExpireAt(key.Expires);
                 ring._keys.Add(key.Id, credential);
             }
@@ -44,7 +51,10 @@ internal sealed class KeyRing
             foreach (string text in principal.Certificates)
             {
                 var name = CertificateName.Parse(text);
-                ring._certificates.Add(name, Keep(before?._certificates.GetValueOrDefault(name), principal.Name, permissions, text, [], clock));
+                ring._certificates.Add(
+                    name,
+                    Keep(before?._certificates.GetValueOrDefault(name), principal.Name, permissions, text, [], clock)
+                );
             }
         }
 

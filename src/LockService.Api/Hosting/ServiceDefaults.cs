@@ -40,6 +40,13 @@ internal static class ServiceDefaults
     private const int MaxReadAheadBytes = 64 * 1024;
 
     /// <summary>
+    /// The limit on concurrent requests on one HTTP/2 connection. A waiting request keeps its stream, and many clients open no second
+    /// connection when the streams run out. With Kestrel's default of 100, a process's waiters would then block its own renewals and
+    /// releases. The limit is far below MaxWaiters, because a client can open streams before it is authenticated.
+    /// </summary>
+    private const int MaxStreams = 1_000;
+
+    /// <summary>
     /// The listen backlog. When an instance fails, all its clients reconnect to another one at once, and a dropped SYN is retried only
     /// after a second or more. This is also Linux's default maximum.
     /// </summary>
@@ -226,6 +233,7 @@ internal static class ServiceDefaults
             limits.MaxRequestBodySize = MaxDiscardedBytes;
             limits.MaxRequestLineSize = MaxHeadBytes;
             limits.MaxRequestHeadersTotalSize = MaxHeadBytes;
+            limits.Http2.MaxStreamsPerConnection = MaxStreams;
             limits.Http2.InitialConnectionWindowSize = 2 * MaxReadAheadBytes;
             limits.Http2.InitialStreamWindowSize = 2 * MaxReadAheadBytes;
             limits.RequestHeadersTimeout = TimeSpan.FromSeconds(30);

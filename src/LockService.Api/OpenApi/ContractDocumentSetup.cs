@@ -34,7 +34,8 @@ internal static partial class ContractDocumentSetup
         """;
 
     /// <summary>Without authentication, a padlock beside an operation could only be mistaken for the state of a lock.</summary>
-    private const string HideAuthorization = "<style>.swagger-ui .scheme-container, .swagger-ui .authorization__btn { display: none; }</style>";
+    private const string HideAuthorization =
+        "<style>.swagger-ui .scheme-container, .swagger-ui .authorization__btn { display: none; }</style>";
 
     /// <summary>The operations that come first, in this order. All others follow in the order in which Program.cs maps them.</summary>
     private static readonly string[] s_coreOperations =
@@ -116,7 +117,15 @@ internal static partial class ContractDocumentSetup
                 bool isOpen = !app.Services.GetRequiredService<IOptions<AccessOptions>>().Value.IsOn;
                 // SwaggerUiHead.html defines the plugins and the interceptors' functions.
                 page.HeadContent = ContractDocument.ReadResource("SwaggerUiHead.html") + (isOpen ? HideAuthorization : "");
-                page.ConfigObject.Plugins = ["SplitByStability", "ExactNumbers", "SearchOperations", "ResolveLazily", "FoldCommonParts", "PlainLink"];
+                page.ConfigObject.Plugins =
+                [
+                    "SplitByStability",
+                    "ExactNumbers",
+                    "SearchOperations",
+                    "ResolveLazily",
+                    "FoldCommonParts",
+                    "PlainLink",
+                ];
                 page.UseRequestInterceptor("(request) => { return leaseIds.insert(sampleEvents(request)); }");
                 page.UseResponseInterceptor("(response) => { return leaseIds.remember(response); }");
             })

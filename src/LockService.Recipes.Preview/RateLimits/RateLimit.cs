@@ -68,16 +68,11 @@ internal sealed record RateLimit(long LastTakenAt, ImmutableArray<RateMeter> Met
     internal RateMeter? Find(RateLimitPolicy policy) => Meters.FirstOrDefault(meter => meter.Policy.SharesMeterWith(policy));
 
     /// <summary>Returns granted tokens to all meters.</summary>
-    internal RateLimit Refund(long cost, long now) =>
-        this with
-        {
-            Meters = [.. Meters.Select(meter => meter.AdvanceTo(now).Refund(cost))],
-        };
+    internal RateLimit Refund(long cost, long now) => this with { Meters = [.. Meters.Select(meter => meter.AdvanceTo(now).Refund(cost))] };
 
     /// <summary>Forgets all granted tokens, but keeps reservations: their waiters are still going to use them.</summary>
     /// <returns>Null if there are no reservations.</returns>
-    internal RateLimit? Reset(long now) =>
-        Meters.Any(meter => meter.AdvanceTo(now).HasReservations) ? Refund(long.MaxValue, now) : null;
+    internal RateLimit? Reset(long now) => Meters.Any(meter => meter.AdvanceTo(now).HasReservations) ? Refund(long.MaxValue, now) : null;
 
     /// <summary>Whether any reservation is due earlier than in a previous state, so that waiters must be notified.</summary>
     internal bool HasShiftedSince(RateLimit before) => Meters.Zip(before.Meters).Any(pair => pair.First.ShiftMs != pair.Second.ShiftMs);

@@ -68,11 +68,7 @@ internal static class RateLimitKind
         }
 
         ImmutableArray<LogEntry> log = [.. rest.Chunk(2).Select(pair => new LogEntry(at - pair[0], pair[1]))];
-        return new SlidingWindow(at, new RateLimitPolicy(limit, windowMs, Burst: null), log)
-        {
-            KeepUntil = keepUntil,
-            ShiftMs = shiftMs,
-        };
+        return new SlidingWindow(at, new RateLimitPolicy(limit, windowMs, Burst: null), log) { KeepUntil = keepUntil, ShiftMs = shiftMs };
     }
 
     private static long[]? ParseNumbers(string[] words)

@@ -44,12 +44,7 @@ internal sealed class RateLimitRecipe
     private readonly TokenWaits _waits;
     private readonly SharedClock _sharedClock;
 
-    public RateLimitRecipe(
-        DocumentDirectories directories,
-        TokenWaits waits,
-        StoreQuotas quotas,
-        SharedClock sharedClock
-    )
+    public RateLimitRecipe(DocumentDirectories directories, TokenWaits waits, StoreQuotas quotas, SharedClock sharedClock)
     {
         _documents = directories.GetOrAdd(RateLimitKind.Instance);
         _waits = waits;
@@ -76,8 +71,7 @@ internal sealed class RateLimitRecipe
         bool mayNeedUndo = key is null && options.Wait > TimeSpan.Zero;
         DocumentResult<TakeOutcome> taken = await _documents.ChangeAsync(
             name,
-            limit =>
-                cancellationToken.IsCancellationRequested ? default : options.ApplyTo(limit.Content, _sharedClock.Latest),
+            limit => cancellationToken.IsCancellationRequested ? default : options.ApplyTo(limit.Content, _sharedClock.Latest),
             endsWrite: false,
             result => result,
             key,
@@ -91,12 +85,7 @@ internal sealed class RateLimitRecipe
         TakeOutcome outcome = taken.IsEffective
             ? await _waits.WaitUntilDueAsync(name, options, taken.Outcome, refunds, key, cancellationToken)
             : taken.Outcome;
-        return TakeResult.Of(
-            name,
-            outcome,
-            isAllowed: taken.IsEffective || options.Cost == 0,
-            _sharedClock.Now
-        );
+        return TakeResult.Of(name, outcome, isAllowed: taken.IsEffective || options.Cost == 0, _sharedClock.Now);
     }
 
     /// <summary>Resets a limit: granted tokens are forgotten, and waiters are served earlier in the same order.</summary>

@@ -38,7 +38,11 @@ internal sealed record SlidingWindow(long At, RateLimitPolicy Policy, ImmutableA
             expired++;
         }
 
-        return this with { At = time, Log = expired == 0 ? Log : Log[expired..] };
+        return this with
+        {
+            At = time,
+            Log = expired == 0 ? Log : Log[expired..],
+        };
     }
 
     internal override RateMeter WithPolicy(RateLimitPolicy policy) => this with { Policy = policy };

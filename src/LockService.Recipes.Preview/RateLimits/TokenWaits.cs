@@ -94,7 +94,12 @@ internal sealed class TokenWaits(
         return outcome;
     }
 
-    private async Task<TakeOutcome> RefreshAsync(string name, RateLimitPolicy policy, TakeOutcome outcome, CancellationToken cancellationToken)
+    private async Task<TakeOutcome> RefreshAsync(
+        string name,
+        RateLimitPolicy policy,
+        TakeOutcome outcome,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

@@ -35,12 +35,8 @@ namespace LockService.Store.Instances;
 /// </para>
 /// <para>Threading: one background loop changes all state. Any thread may read the properties.</para>
 /// </remarks>
-internal sealed class SharedClock(
-    SessionManager sessions,
-    CoordinationOptions options,
-    TimeProvider clock,
-    ILogger<SharedClock> logger
-) : IAsyncDisposable
+internal sealed class SharedClock(SessionManager sessions, CoordinationOptions options, TimeProvider clock, ILogger<SharedClock> logger)
+    : IAsyncDisposable
 {
     /// <summary>How far an instance may extrapolate beyond the written value.</summary>
     internal static readonly TimeSpan MaxLead = TimeSpan.FromMilliseconds(MaxLeadMs);

@@ -51,10 +51,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
             Caller[] callers = [.. keys[(4 * i)..(4 * (i + 1))].Select(key => key.CallerOf(service))];
             Answer allowed = await call.SendAsync(callers[0]);
             var granted = new List<string> { principals[4 * i].Item2[0] };
-            while (
-                call.Route is "/v1/transactions" 
-                && allowed.Status == HttpStatusCode.Forbidden
-            )
+            while (call.Route is "/v1/transactions" && allowed.Status == HttpStatusCode.Forbidden)
             {
                 // The request names several resources and needs a permission on each.
                 granted.Add(allowed.Text("missing"));

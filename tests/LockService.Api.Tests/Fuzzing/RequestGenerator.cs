@@ -46,17 +46,7 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         ["ChangeMessageRequest"] = ["delayMs priority?", "priority"],
         ["ReadOperation"] = ["counter", "config", "lock"],
         ["TransactionConditionRequest"] = ["lease", "counter atLeast atMost?", "counter equals", "config etag", "election term"],
-        ["TransactionOperationRequest"] =
-        [
-            "increment",
-            "setCounter",
-            "enqueue",
-            "ack",
-            "putConfig",
-            "deleteConfig",
-            "release",
-            "read",
-        ],
+        ["TransactionOperationRequest"] = ["increment", "setCounter", "enqueue", "ack", "putConfig", "deleteConfig", "release", "read"],
     };
 
     private static readonly string[] s_jsonValues =

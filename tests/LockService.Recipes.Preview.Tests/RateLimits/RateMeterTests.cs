@@ -203,18 +203,7 @@ public sealed class RateMeterTests
     {
         var hourly = new TakeOptions { Limit = 3, Window = TimeSpan.FromHours(1) };
         TakeOptions[] slow = [hourly, hourly with { Burst = 3 }];
-        TakeOptions[] other =
-        [
-            s_ten,
-            s_ten with
-            {
-                Burst = 3,
-            },
-            hourly with
-            {
-                Burst = 100,
-            },
-        ];
+        TakeOptions[] other = [s_ten, s_ten with { Burst = 3 }, hourly with { Burst = 100 }];
         foreach ((TakeOptions first, TakeOptions second) in slow.SelectMany(first => other.Select(second => (first, second))))
         {
             var limit = new Driver(first) { Now = 1_800_000_000_000 };
@@ -270,10 +259,7 @@ public sealed class RateMeterTests
     [Fact]
     public void State_survives_serialization()
     {
-        foreach (
-            TakeOptions options in (TakeOptions[])
-                [s_ten, s_ten with { Burst = 5 }]
-        )
+        foreach (TakeOptions options in (TakeOptions[])[s_ten, s_ten with { Burst = 5 }])
         {
             var limit = new Driver(options) { Now = 1_800_000_000_000 };
             limit.Take(3, 0);

@@ -86,7 +86,9 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         ];
 
         var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [], steps));
-        var refused = Assert.IsType<TransactionAnswer.Rejected>(await RunAsync(one, [], [.. steps, new TransactionOperation.Increment("c", new IncrementOptions { Max = 7 })]));
+        var refused = Assert.IsType<TransactionAnswer.Rejected>(
+            await RunAsync(one, [], [.. steps, new TransactionOperation.Increment("c", new IncrementOptions { Max = 7 })])
+        );
 
         Assert.Equal([5, 7, 7], done.Results.Take(3).Select(result => result.Value));
         Assert.Null(done.Results[3].Config);

@@ -108,10 +108,7 @@ public abstract class EveryDocumentWriteTests(ZooKeeperFixture zookeeper, LossRu
                 if (isKeyed)
                 {
                     Assert.True(await CallAsync(elsewhere, change, lease, TestKeys.Request("k")), "a retry was rejected");
-                    Assert.Equal(
-                        change is Change.Take ? 3 : 4,
-                        (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining
-                    );
+                    Assert.Equal(change is Change.Take ? 3 : 4, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
                 }
             }
         );

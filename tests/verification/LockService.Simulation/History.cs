@@ -126,11 +126,7 @@ internal sealed class History
     {
         TimeSpan limit =
             Time + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + (2 * s_longestLease) + TimeSpan.FromSeconds(10);
-        _left.AddRange(
-            (await WaitUntilGoneAsync(() => [.. Contenders(), .. BoundKeys()], limit)).Select(path =>
-                $"Leaked znode: {path}"
-            )
-        );
+        _left.AddRange((await WaitUntilGoneAsync(() => [.. Contenders(), .. BoundKeys()], limit)).Select(path => $"Leaked znode: {path}"));
     }
 
     /// <returns>The paths that remain at the deadline.</returns>

@@ -19,11 +19,7 @@ internal static class RateLimitEndpoints
     {
         RouteGroupBuilder limits = routes
             .MapGroup("/v1/rate-limits")
-            .WithPreviewTag(
-                PreviewFeatures.RateLimits,
-                "Rate limits",
-                "Sliding windows and token buckets across all instances."
-            )
+            .WithPreviewTag(PreviewFeatures.RateLimits, "Rate limits", "Sliding windows and token buckets across all instances.")
             .WithMetadata(RateLimitExamples.All)
             .WithStoreProblems()
             .WithPermission("rate-limits");

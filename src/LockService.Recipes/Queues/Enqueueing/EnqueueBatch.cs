@@ -116,11 +116,7 @@ internal sealed class EnqueueBatch(
         foreach (EnqueuedMessage message in _messages)
         {
             using AtomicWrite.ChargeScope charge = write.ChargeTo(message.Account, QuotaClass.Data);
-            writer.AddCreation(
-                write,
-                Tree.Message(message.Name),
-                MessageContent.ToData(message.Body, message.GroupId)
-            );
+            writer.AddCreation(write, Tree.Message(message.Name), MessageContent.ToData(message.Body, message.GroupId));
             if (message.Delay > TimeSpan.Zero)
             {
                 DeliveryRecord delivery = new DeliveryRecord { Account = message.Account }.Delayed(message.Delay, now);
@@ -180,9 +176,7 @@ internal sealed class EnqueueBatch(
             Kilobytes = message.Body.Length / 1024,
         };
         string id = DeliveryId.MessageId(Tree.Incarnation, name);
-        _messages.Add(
-            new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, account)
-        );
+        _messages.Add(new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, account));
         if (key is not null)
         {
             _keys.Add(key, (id, account));

@@ -69,9 +69,7 @@ internal sealed class RateLimitWorkload : IWorkload
         let grants = _grants
             .Where(grant => grant.Name == limit.Name)
             .Select(grant => new RateLimitGrant(
-                grant.IsVague
-                || faults.Touch(grant.Invoked, grant.Completed)
-                || grant.Completed - s_calm < grant.Invoked
+                grant.IsVague || faults.Touch(grant.Invoked, grant.Completed) || grant.Completed - s_calm < grant.Invoked
                     ? grant.Invoked
                     : grant.Completed - s_calm,
                 grant.Completed,
